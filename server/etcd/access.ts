@@ -2,12 +2,11 @@
 // store: its name is the token's, and its password the token itself.
 
 import { ANONYMOUS, VOUCHED } from "@raftkv/core/kv";
-import { healthOf } from "../service/health.ts";
-import type { KvService } from "../service/kv_service.ts";
+import { healthOf } from "../service/reports/health.ts";
+import { type KvService, TIMEOUT_MS_DEFAULT } from "../service/kv_service.ts";
 import { type ResponseHeader, ServingStatus } from "./protocol/messages.ts";
 import type { Call, EtcdService } from "./protocol/service.ts";
 import { ETCD_ERRORS, GrpcError, STATUS } from "./protocol/status.ts";
-import { TIMEOUT_MS_DEFAULT } from "../service/timeout.ts";
 
 /** Returns the methods. */
 export function accessMethods(

@@ -33,7 +33,7 @@ import { keyRangeOf, putOf } from "./requests.ts";
 import { keyValueOf } from "./responses.ts";
 import type { EtcdStore } from "./store.ts";
 import { eventFormat } from "./watcher.ts";
-import { WatchSession } from "../service/range_watch.ts";
+import { WatchSession } from "../service/watches/range_watch.ts";
 
 /** The time to live of the lease that a contender without one gets. */
 const TTL_SECONDS = 60;

@@ -3,7 +3,7 @@
 import type { Command, EtcdReader, KvStateMachine, Permission, Steps } from "@raftkv/core/kv";
 import type { Semaphore } from "../flow/mod.ts";
 import { runSteps } from "../steps.ts";
-import { type Accepted, type ServiceCall, start } from "../service/service_call.ts";
+import { type Accepted, type ServiceCall, start } from "../service/calls/service_call.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { numericIdOf } from "./numeric_id.ts";
 import type { ResponseHeader } from "./protocol/messages.ts";

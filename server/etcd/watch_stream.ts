@@ -9,8 +9,8 @@
 import { ApiError } from "@raftkv/core/api";
 import { eventsToResume } from "@raftkv/core/internal";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
-import { type WatchNotice, WatchSession } from "../service/range_watch.ts";
-import type { RangeWatch } from "../service/revision_feed.ts";
+import { type WatchNotice, WatchSession } from "../service/watches/range_watch.ts";
+import type { RangeWatch } from "../service/watches/revision_feed.ts";
 import {
   type Event,
   FilterType,

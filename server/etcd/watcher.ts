@@ -1,8 +1,8 @@
 // The events of a watch in etcd's form.
 
 import type { RebuiltEvent } from "@raftkv/core/internal";
-import type { WatchFormat } from "../service/range_watch.ts";
-import type { RangeWatch } from "../service/revision_feed.ts";
+import type { WatchFormat } from "../service/watches/range_watch.ts";
+import type { RangeWatch } from "../service/watches/revision_feed.ts";
 import { type Event, EventType } from "./protocol/messages.ts";
 import { keyValueOf } from "./responses.ts";
 import type { EtcdStore } from "./store.ts";

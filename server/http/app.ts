@@ -5,7 +5,7 @@ import { ApiError, FAILURES, type OperationName } from "@raftkv/core/api";
 import { Origins } from "../config/origins.ts";
 import type { Dispatcher } from "../etcd/protocol/dispatcher.ts";
 import { failureResponse } from "../listener/message.ts";
-import { apiErrorOf } from "../service/error_response.ts";
+import { apiErrorOf } from "../service/calls/error_response.ts";
 import { type Route, ROUTES } from "../operations/routes.ts";
 import type { ClusterService, KvService } from "../service/kv_service.ts";
 import type { WebSocketConnections } from "../websocket/websocket_connections.ts";

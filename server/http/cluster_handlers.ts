@@ -6,16 +6,15 @@ import type { RouteHandler } from "./context.ts";
 import { refuseCondition, requestFields } from "./request_fields.ts";
 import { snapshot } from "../operations/cluster.ts";
 import { reply, replyBytes } from "./response.ts";
-import { metricsText } from "../service/metrics.ts";
+import { metricsText } from "../service/reports/metrics.ts";
 import { auditLog, TO_AUDIT } from "../operations/auth.ts";
 import { readCall } from "../operations/read.ts";
-import { type ClusterCall, execute } from "../service/service_call.ts";
-import type { ClusterService } from "../service/kv_service.ts";
+import { type ClusterCall, execute } from "../service/calls/service_call.ts";
+import { type ClusterService, TIMEOUT_MS_DEFAULT } from "../service/kv_service.ts";
 import { beginBackup } from "../operations/backup.ts";
 import { healthHandler, livezHandler, readyzHandler } from "./probes.ts";
 import { bodyInPieces, throwAsOverloaded } from "./large_response.ts";
 import { viewPin } from "../flow/mod.ts";
-import { TIMEOUT_MS_DEFAULT } from "../service/timeout.ts";
 
 type ClusterHandler = RouteHandler<ClusterService, unknown>;
 

@@ -4,7 +4,7 @@ import type { Context } from "hono";
 import type { Caller } from "@raftkv/core/kv";
 import type { RequestTarget } from "../listener/request_target.ts";
 import type { Route } from "../operations/routes.ts";
-import type { ServiceCall } from "../service/service_call.ts";
+import type { ServiceCall } from "../service/calls/service_call.ts";
 import type { ClusterService, KvService } from "../service/kv_service.ts";
 
 /** A request to the API. Its path begins where the app is mounted. */

@@ -15,7 +15,7 @@ import {
   WATCH,
 } from "@raftkv/core/kv-connect";
 import type * as z from "zod";
-import { apiErrorOf } from "../service/error_response.ts";
+import { apiErrorOf } from "../service/calls/error_response.ts";
 import { failureResponse } from "../listener/message.ts";
 import { duration } from "../operations/fields.ts";
 import { idempotencyKey } from "../operations/idempotency_key.ts";

@@ -10,7 +10,7 @@ import { bearerIn, requestIdOf } from "../auth/tokens.ts";
 import { bodyBytesMaxOf } from "../listener/message.ts";
 import { targetFailure } from "../listener/request_target.ts";
 import type { RouteMonitor } from "../monitor/route_monitor.ts";
-import { requireToken } from "../service/service_call.ts";
+import { requireToken } from "../service/calls/service_call.ts";
 import {
   HOLD_WAIT_MS_MAX,
   type Reservation,

@@ -4,8 +4,8 @@
 import { type Context, Hono } from "hono";
 import { isIncomingVoter } from "@raftkv/core/internal";
 import { type Configuration, isVoter, type NodeId } from "@raftkv/core/raft";
-import { apiErrorOf } from "../service/error_response.ts";
-import { healthOf, type HealthSource } from "../service/health.ts";
+import { apiErrorOf } from "../service/calls/error_response.ts";
+import { healthOf, type HealthSource } from "../service/reports/health.ts";
 import type { ClusterService } from "../service/kv_service.ts";
 import { newResponse } from "./adapter.ts";
 import type { ApiEnv, ClusterContext, RouteHandler } from "./context.ts";

@@ -17,7 +17,7 @@ import {
   repeatRead,
   type ServiceCall,
   type ServiceResponse,
-} from "../service/service_call.ts";
+} from "../service/calls/service_call.ts";
 import {
   findCall,
   type FoundKey,

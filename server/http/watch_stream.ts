@@ -6,9 +6,9 @@
 import { ApiError } from "@raftkv/core/api";
 import type { Caller } from "@raftkv/core/kv";
 import type { KvService } from "../service/kv_service.ts";
-import { WatchSession } from "../service/range_watch.ts";
-import type { RangeWatch } from "../service/revision_feed.ts";
-import { execute } from "../service/service_call.ts";
+import { WatchSession } from "../service/watches/range_watch.ts";
+import type { RangeWatch } from "../service/watches/revision_feed.ts";
+import { execute } from "../service/calls/service_call.ts";
 import { watch as watchSchema, watchCall } from "../operations/watch.ts";
 import type { RouteHandler } from "./context.ts";
 import { requestFields } from "./request_fields.ts";

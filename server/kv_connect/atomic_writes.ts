@@ -21,7 +21,7 @@ import {
 } from "@raftkv/core/kv";
 import { type AtomicWriteOutput, STATUS } from "@raftkv/core/kv-connect";
 import { Semaphore } from "../flow/mod.ts";
-import { execute } from "../service/service_call.ts";
+import { execute } from "../service/calls/service_call.ts";
 import { type DatabaseCall, type DatabaseNode, read } from "./call.ts";
 import { versionstampOf } from "./entries.ts";
 import { SessionPool } from "./session_pool.ts";

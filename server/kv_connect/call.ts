@@ -2,7 +2,7 @@
 
 import type { ApiError } from "@raftkv/core/api";
 import type { Caller, KvReader, KvStateMachine, Permission } from "@raftkv/core/kv";
-import { execute } from "../service/service_call.ts";
+import { execute } from "../service/calls/service_call.ts";
 import type { KvService } from "../service/kv_service.ts";
 import type { Database } from "./database.ts";
 import type { Semaphore } from "../flow/mod.ts";

@@ -3,7 +3,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import { textOfBody } from "../json/request_body.ts";
-import { execute } from "../service/service_call.ts";
+import { execute } from "../service/calls/service_call.ts";
 import type { DatabaseCall } from "./call.ts";
 
 /** A request to open a database, and the URL of that database in two forms. */

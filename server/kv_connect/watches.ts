@@ -4,7 +4,7 @@
 import { Buffer } from "node:buffer";
 import { type Key, keyAfter } from "@raftkv/core/kv";
 import { STATUS, type Watch, WATCH_OUTPUT } from "@raftkv/core/kv-connect";
-import { type WatchFormat, WatchSession } from "../service/range_watch.ts";
+import { type WatchFormat, WatchSession } from "../service/watches/range_watch.ts";
 import type { Steps } from "../steps.ts";
 import { type DatabaseCall, read } from "./call.ts";
 import { entryOf } from "./entries.ts";

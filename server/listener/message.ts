@@ -2,7 +2,7 @@
 
 import { LIMITS } from "@raftkv/core";
 import { type ApiError, FAILURES } from "@raftkv/core/api";
-import { failureBody, ReplayedFailure } from "../service/error_response.ts";
+import { failureBody, ReplayedFailure } from "../service/calls/error_response.ts";
 
 /** The client of a request, as its connection shows it. */
 export interface Client {

@@ -2,7 +2,7 @@
 
 import { ANONYMOUS, type AuthChange, authChangeIn, STATE_VERSIONS, VOUCHED } from "@raftkv/core/kv";
 import { isLoopback } from "../config/listen_address.ts";
-import type { ClusterVersion } from "../service/cluster_version.ts";
+import type { ClusterVersion } from "../service/requests/cluster_version.ts";
 import type { KvService } from "../service/kv_service.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
 

@@ -13,7 +13,7 @@ import type { NodeId, SnapshotMeta } from "@raftkv/core/raft";
 import { createApp } from "../http/app.ts";
 import type { HttpRequest } from "../listener/message.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
-import { ConsistentReads } from "../service/consistent_reads.ts";
+import { ConsistentReads } from "../service/requests/consistent_reads.ts";
 import type {
   Callbacks,
   CallOptions,
@@ -23,10 +23,10 @@ import type {
 } from "../service/kv_service.ts";
 import type { NodePart } from "./node_parts.ts";
 import { NodeService, type NodeServiceOptions } from "./node_service.ts";
-import { Proposer } from "../service/proposer.ts";
-import { MachineFeed } from "../service/revision_feed.ts";
+import { Proposer } from "../service/requests/proposer.ts";
+import { MachineFeed } from "../service/watches/revision_feed.ts";
 import { WebSocketConnections } from "../websocket/websocket_connections.ts";
-import { ClusterVersion } from "../service/cluster_version.ts";
+import { ClusterVersion } from "../service/requests/cluster_version.ts";
 import { AuditLog } from "../auth/audit_log.ts";
 import { AuthTasks } from "./auth_tasks.ts";
 import { OwnQuota } from "./own_quota.ts";

@@ -7,7 +7,7 @@ import { MachineGuard } from "../auth/machine_guard.ts";
 import { createMachineApp } from "../http/machine_app.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import type { Callbacks, CallOptions, ReadConsistency, TimeLimit } from "../service/kv_service.ts";
-import { catchingUpFailure, stateLostFailure } from "../service/refusals.ts";
+import { catchingUpFailure, stateLostFailure } from "../service/requests/refusals.ts";
 import { NodeService, type NodeServiceOptions } from "./node_service.ts";
 
 /** A node without peers sends no message, so its commands need only fit in a record of the log. */

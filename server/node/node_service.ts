@@ -35,11 +35,11 @@ import {
   membershipFailureOf,
   stateLostFailure,
   transferFailureOf,
-} from "../service/refusals.ts";
+} from "../service/requests/refusals.ts";
 import type { AuditLog } from "../auth/audit_log.ts";
 import type { Guard } from "../auth/guard.ts";
 import type { ScheduledBackups } from "../backups/schedule.ts";
-import { hostStatusOf } from "../service/host_status.ts";
+import { hostStatusOf } from "../service/reports/host_status.ts";
 import { startBackups } from "./start_backups.ts";
 import type { Credentials } from "../auth/credentials.ts";
 import type { NodeConfig } from "../config/config.ts";
@@ -49,7 +49,7 @@ import type { Monitor } from "../monitor/monitor.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import type { ByteBudget } from "../flow/mod.ts";
 import type { Host } from "../host/host.ts";
-import { ReplicaRequests } from "../service/replica_requests.ts";
+import { ReplicaRequests } from "../service/requests/replica_requests.ts";
 import type { NodePart } from "./node_parts.ts";
 
 /** Dependencies of the service of a node. */

@@ -4,7 +4,7 @@ import type { StateMachine, StateRestorer } from "@raftkv/core/replica";
 import { type BackedUpMachine, TRUSTING } from "../backups/directory.ts";
 import type { DataNeeds } from "../backups/room.ts";
 import { ScheduledBackups } from "../backups/schedule.ts";
-import { diskBoundBytesOf } from "../service/host_status.ts";
+import { diskBoundBytesOf } from "../service/reports/host_status.ts";
 import type { ClusterService } from "../service/kv_service.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";

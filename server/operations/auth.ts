@@ -26,7 +26,7 @@ import {
 } from "./fields.ts";
 import { messageSchema, operation, requestSchema } from "./operation.ts";
 import { readCall } from "./read.ts";
-import type { CallContext, ProposeCall, ServiceResponse } from "../service/service_call.ts";
+import type { CallContext, ProposeCall, ServiceResponse } from "../service/calls/service_call.ts";
 import { joined, startText, type TextChunks } from "../json/chunked_text.ts";
 
 const TO_MANAGE: Permission = { kind: "right", right: "tokens" };

@@ -5,7 +5,7 @@ import type { Caller } from "@raftkv/core/kv";
 import type { NodeId } from "@raftkv/core/raft";
 import { type BackupHeader, encodeBackup } from "@raftkv/storage/backup";
 import type { CaptureOptions, ClusterService } from "../service/kv_service.ts";
-import { execute } from "../service/service_call.ts";
+import { execute } from "../service/calls/service_call.ts";
 
 /** A backup that is still to be encoded. */
 export interface OnlineBackup {

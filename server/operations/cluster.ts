@@ -8,13 +8,12 @@ import {
   type TakenSnapshotAnswer,
 } from "@raftkv/core/api";
 import type { MemberStatus } from "@raftkv/core/replica";
-import { hostStatusOfMember } from "../service/host_status.ts";
-import { clusterBackups } from "../service/cluster_backups.ts";
-import type { ClusterService } from "../service/kv_service.ts";
-import { waitOf } from "../service/learner_waits.ts";
+import { hostStatusOfMember } from "../service/reports/host_status.ts";
+import { clusterBackups } from "../service/reports/cluster_backups.ts";
+import { type ClusterService, TIMEOUT_MS_DEFAULT } from "../service/kv_service.ts";
+import { waitOf } from "../service/reports/learner_waits.ts";
 import { choice, timeout } from "./fields.ts";
 import { clusterOperation, requestSchema } from "./operation.ts";
-import { TIMEOUT_MS_DEFAULT } from "../service/timeout.ts";
 
 /** Shorter than for a write: a person waits for the response, also if a member is down. */
 const STATUS_TIMEOUT_MS_DEFAULT = 1_000;

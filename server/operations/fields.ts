@@ -8,9 +8,8 @@ import type { FailureCode } from "@raftkv/core/api";
 import { INT64_MAX, INT64_MIN, type Key, keyFromBytes, keyFromText } from "@raftkv/core/kv";
 import * as z from "zod";
 import { ExactNumber } from "../json/raw_json.ts";
-import type { CallOptions } from "../service/kv_service.ts";
+import { type CallOptions, TIMEOUT_MS_DEFAULT } from "../service/kv_service.ts";
 import type { Consistency } from "../service/response_info.ts";
-import { TIMEOUT_MS_DEFAULT } from "../service/timeout.ts";
 
 /** The longest timeout of a request, in milliseconds. */
 export const TIMEOUT_MS_MAX = 60_000;

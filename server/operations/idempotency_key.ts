@@ -10,7 +10,7 @@ import {
 } from "@raftkv/core/kv";
 import * as z from "zod";
 import type { ChunkedText } from "../json/chunked_text.ts";
-import type { ServiceResponse } from "../service/service_call.ts";
+import type { ServiceResponse } from "../service/calls/service_call.ts";
 import { refuse } from "./fields.ts";
 
 /**

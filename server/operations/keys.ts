@@ -19,13 +19,13 @@ import {
 } from "@raftkv/core/kv";
 import * as z from "zod";
 import { keyJson } from "../json/kv_json.ts";
-import { ReplayedFailure } from "../service/error_response.ts";
+import { ReplayedFailure } from "../service/calls/error_response.ts";
 import {
   type Accepted,
   type ProposeCall,
   type ServiceResponse,
   unexpected,
-} from "../service/service_call.ts";
+} from "../service/calls/service_call.ts";
 import { bound, type CallFields, callOf, refuse, rule } from "./fields.ts";
 import { requestKeyOf } from "./idempotency_key.ts";
 import type { Parsed } from "./operation.ts";

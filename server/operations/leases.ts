@@ -10,7 +10,7 @@ import {
   type ProposeCall,
   type ServiceResponse,
   unexpected,
-} from "../service/service_call.ts";
+} from "../service/calls/service_call.ts";
 import { CALL, type CallFields, callOf, integer, leaseId, refuse, ttlSeconds } from "./fields.ts";
 import { idempotencyKey, requestKeyOf, writeResponse } from "./idempotency_key.ts";
 import { operation } from "./operation.ts";

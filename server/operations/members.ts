@@ -15,14 +15,13 @@ import {
 import { healingChange } from "@raftkv/core/replica";
 import * as z from "zod";
 import { parseNodeId, parseNodeUrl } from "../config/cluster_list.ts";
-import type { ClusterService, Membership } from "../service/kv_service.ts";
+import { type ClusterService, type Membership, TIMEOUT_MS_DEFAULT } from "../service/kv_service.ts";
 import { consistency, flag, integer, refuse, rule, text, timeout } from "./fields.ts";
 import { clusterOperation, type Parsed } from "./operation.ts";
-import type { ClusterCall } from "../service/service_call.ts";
-import { waitOf } from "../service/learner_waits.ts";
+import type { ClusterCall } from "../service/calls/service_call.ts";
+import { waitOf } from "../service/reports/learner_waits.ts";
 import type { Host } from "../host/host.ts";
 import { seededRandom } from "../host/random.ts";
-import { TIMEOUT_MS_DEFAULT } from "../service/timeout.ts";
 
 /** Most elements of each list of a change: a change is one log entry. */
 const LIST_MAX = 64;

@@ -5,7 +5,7 @@ import { isOverLimit } from "@raftkv/core/internal";
 import type { Caller } from "@raftkv/core/kv";
 import type { Guard } from "../auth/guard.ts";
 import { roleJson } from "../json/auth_json.ts";
-import { hostStatusOfMember } from "../service/host_status.ts";
+import { hostStatusOfMember } from "../service/reports/host_status.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { operation } from "./operation.ts";
 

@@ -11,7 +11,7 @@ import {
   type RequestOf,
 } from "@raftkv/core/api";
 import * as z from "zod";
-import type { ClusterCall, ServiceCall } from "../service/service_call.ts";
+import type { ClusterCall, ServiceCall } from "../service/calls/service_call.ts";
 import type { Host } from "../host/host.ts";
 
 /** Fields by name. */

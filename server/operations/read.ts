@@ -17,7 +17,7 @@ import type { ReadConsistency } from "../service/kv_service.ts";
 import { countAt, type RangeView, recordsOf } from "./ndjson.ts";
 import { decodePageCursor, encodePageCursor } from "./page_cursor.ts";
 import { startText } from "../json/chunked_text.ts";
-import type { ReadCall, ServiceResponse } from "../service/service_call.ts";
+import type { ReadCall, ServiceResponse } from "../service/calls/service_call.ts";
 import {
   CALL,
   callOf,

@@ -18,7 +18,7 @@ import * as members from "./members.ts";
 import * as node from "./node.ts";
 import { byQuery, type Implementation, type RequestSchema } from "./operation.ts";
 import * as read from "./read.ts";
-import type { ClusterCall, ServiceCall } from "../service/service_call.ts";
+import type { ClusterCall, ServiceCall } from "../service/calls/service_call.ts";
 import * as store from "./store.ts";
 import * as watch from "./watch.ts";
 import * as write from "./write.ts";

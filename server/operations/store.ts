@@ -2,11 +2,11 @@
 
 import type { SessionAnswer } from "@raftkv/core/api";
 import { RAISED_REVISION_MAX } from "@raftkv/core/kv";
-import { type Accepted, unexpected } from "../service/service_call.ts";
+import { type Accepted, unexpected } from "../service/calls/service_call.ts";
 import { CALL, callOf, integer, timeout } from "./fields.ts";
 import { idempotencyKey, requestKeyOf, writeResponse } from "./idempotency_key.ts";
 import { operation } from "./operation.ts";
-import { TIMEOUT_MS_DEFAULT } from "../service/timeout.ts";
+import { TIMEOUT_MS_DEFAULT } from "../service/kv_service.ts";
 
 /** Compacts the history before a revision. */
 export const compact = operation("compact", {

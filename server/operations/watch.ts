@@ -2,14 +2,13 @@
 
 import { ApiError, CompactedFailure } from "@raftkv/core/api";
 import { keyAfter, type KeyRange } from "@raftkv/core/kv";
-import type { KvService } from "../service/kv_service.ts";
+import { type KvService, TIMEOUT_MS_DEFAULT } from "../service/kv_service.ts";
 import type { Watch } from "./watch_message.ts";
 import { choice, duration, flag, integer, key, timeout } from "./fields.ts";
-import type { ServiceCall } from "../service/service_call.ts";
+import type { ServiceCall } from "../service/calls/service_call.ts";
 import { RANGE, rangeOf } from "./keys.ts";
 import { messageSchema, requestSchema } from "./operation.ts";
 import { toRead } from "./read.ts";
-import { TIMEOUT_MS_DEFAULT } from "../service/timeout.ts";
 
 /** Watches keys. */
 export const watch = requestSchema("watch", {

@@ -5,9 +5,9 @@ import type { ChunkedText } from "../json/chunked_text.ts";
 import { itemJson, keyJson } from "../json/kv_json.ts";
 import { prevKvField } from "../json/txn_json.ts";
 import type { RevisionFeed } from "../service/kv_service.ts";
-import type { RangeWatch } from "../service/revision_feed.ts";
+import type { RangeWatch } from "../service/watches/revision_feed.ts";
 import type { ApiError } from "@raftkv/core/api";
-import { failureBody } from "../service/error_response.ts";
+import { failureBody } from "../service/calls/error_response.ts";
 import { type Steps, workOfBytes } from "../steps.ts";
 
 /** The options of a watch. `next` is the first revision to send, which may be in the future. */

@@ -17,7 +17,7 @@ import type { Guard } from "../auth/guard.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 import type { HostJson, MemoryJson } from "@raftkv/core/api";
 import type { ByteBudget, Pipeline } from "../flow/mod.ts";
-import type { MachineFeed } from "./revision_feed.ts";
+import type { MachineFeed } from "./watches/revision_feed.ts";
 import type { Host } from "../host/host.ts";
 
 /** The consistency that a read asks for. */
@@ -30,6 +30,9 @@ export interface ReadConsistency {
   /** Whether it reads only the members, which a node must name before it has caught up, too. */
   readonly isOfMembers?: boolean;
 }
+
+/** The default timeout of a request in all interfaces, in milliseconds. */
+export const TIMEOUT_MS_DEFAULT = 5_000;
 
 /** The time limit of a call. */
 export interface TimeLimit {

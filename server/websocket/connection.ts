@@ -4,7 +4,7 @@
 
 import { Buffer } from "node:buffer";
 import { ApiError, LIMITS } from "@raftkv/core";
-import { apiErrorOf, failureBody, ReplayedFailure } from "../service/error_response.ts";
+import { apiErrorOf, failureBody, ReplayedFailure } from "../service/calls/error_response.ts";
 import { fieldsOf, type JsonFields } from "../json/json_input.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { type ResponseInfo, servedField } from "../service/response_info.ts";
@@ -14,7 +14,7 @@ import {
   requireTokenThen,
   type ServiceResponse,
   start,
-} from "../service/service_call.ts";
+} from "../service/calls/service_call.ts";
 import type { Implementation } from "../operations/operation.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import { budgetBytesOf, type Frame, Incoming } from "./incoming.ts";

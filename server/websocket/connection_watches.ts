@@ -6,8 +6,12 @@ import type { Caller } from "@raftkv/core/kv";
 import type { Timer } from "../host/host.ts";
 import { bookmarkJson, endJson, eventsMessage, type Watch } from "../operations/watch_message.ts";
 import type { KvService } from "../service/kv_service.ts";
-import { type WatchFormat, type WatchNotice, WatchSession } from "../service/range_watch.ts";
-import type { RangeWatch } from "../service/revision_feed.ts";
+import {
+  type WatchFormat,
+  type WatchNotice,
+  WatchSession,
+} from "../service/watches/range_watch.ts";
+import type { RangeWatch } from "../service/watches/revision_feed.ts";
 import { STEP_WORK, workOfBytes } from "../steps.ts";
 import type { Outgoing } from "./outgoing.ts";
 

@@ -7,7 +7,7 @@ import {
   type ReadCall,
   repeatRead,
   type ServiceResponse,
-} from "../service/service_call.ts";
+} from "../service/calls/service_call.ts";
 import { LOOK_EVERY_MS } from "./outgoing.ts";
 
 /** Serves delayed reads one at a time, in the order of their arrival. */

@@ -2,9 +2,9 @@
 
 import { FAILURES } from "@raftkv/core/api";
 import type { Caller } from "@raftkv/core/kv";
-import { apiErrorOf } from "../service/error_response.ts";
+import { apiErrorOf } from "../service/calls/error_response.ts";
 import type { Observation, RouteMonitor } from "../monitor/route_monitor.ts";
-import type { PendingCall, ServiceResponse } from "../service/service_call.ts";
+import type { PendingCall, ServiceResponse } from "../service/calls/service_call.ts";
 import type { ResponseInfo } from "../service/response_info.ts";
 import type { Pipeline } from "../flow/mod.ts";
 

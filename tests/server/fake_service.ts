@@ -20,7 +20,7 @@ import {
   type Term,
 } from "@raftkv/core/raft";
 import type { MemberStatus } from "@raftkv/core/replica";
-import { MachineFeed } from "../../server/service/revision_feed.ts";
+import { MachineFeed } from "../../server/service/watches/revision_feed.ts";
 import type {
   Callbacks,
   CallOptions,

@@ -2,7 +2,7 @@ import { assert } from "@std/assert";
 import { type CommandResult, encodeCommand, keyFromBytes, KvStateMachine } from "@raftkv/core/kv";
 import type { RequestId } from "@raftkv/core/replica";
 import { CALM_NETWORK, Cluster } from "@raftkv/sim";
-import type { ConsistentReads } from "../../server/service/consistent_reads.ts";
+import type { ConsistentReads } from "../../server/service/requests/consistent_reads.ts";
 import { SimulatedReads } from "../support/simulated_reads.ts";
 import { slow } from "../support/needs.ts";
 

@@ -6,8 +6,8 @@ import { ApiError } from "@raftkv/core/api";
 import { type CommandResult, KvStateMachine } from "@raftkv/core/kv";
 import type { Reply, RequestId } from "@raftkv/core/replica";
 import type { Cluster } from "@raftkv/sim";
-import { MachineFeed } from "../../server/service/revision_feed.ts";
-import { ConsistentReads } from "../../server/service/consistent_reads.ts";
+import { MachineFeed } from "../../server/service/watches/revision_feed.ts";
+import { ConsistentReads } from "../../server/service/requests/consistent_reads.ts";
 import { systemHost } from "../../server/host/system_host.ts";
 import { hostWithClock } from "./host.ts";
 

@@ -4,7 +4,7 @@ import { LIMITS } from "@raftkv/core";
 import type { Caller } from "@raftkv/core/kv";
 import { bearerIn, requestIdOf } from "../../auth/tokens.ts";
 import type { Client } from "../../listener/message.ts";
-import { apiErrorOf } from "../../service/error_response.ts";
+import { apiErrorOf } from "../../service/calls/error_response.ts";
 import type { KvService } from "../../service/kv_service.ts";
 import type { Message } from "./message_type.ts";
 import { type MethodName, METHODS, unimplementedMessage } from "./methods.ts";

@@ -4,7 +4,7 @@ import type { Caller } from "@raftkv/core/kv";
 import { type GrpcHandler, type GrpcStream, refuseCall } from "../../listener/grpc.ts";
 import { type ResponseWindow, Semaphore, SMALL_REQUEST_BYTES } from "../../flow/mod.ts";
 import type { Observation, RouteMonitor } from "../../monitor/route_monitor.ts";
-import { requireToken } from "../../service/service_call.ts";
+import { requireToken } from "../../service/calls/service_call.ts";
 import {
   type Dispatcher,
   type Implementation,

@@ -3,7 +3,7 @@
 import { type FailureCode, FAILURES } from "@raftkv/core/api";
 import { type Caller, commonNameOf } from "@raftkv/core/kv";
 import { GrpcError, STATUS, type StatusCode } from "../../listener/grpc.ts";
-import { apiErrorOf } from "../../service/error_response.ts";
+import { apiErrorOf } from "../../service/calls/error_response.ts";
 
 export { GrpcError, STATUS, type StatusCode };
 

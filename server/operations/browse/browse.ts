@@ -17,7 +17,7 @@ import { bound, callOf, flag, integer, revision, rule } from "../fields.ts";
 import { RANGE, rangeOf } from "../keys.ts";
 import { operation, type Parsed } from "../operation.ts";
 import { limit, READ, readableRevision, readCall, type ReadFields, toRead } from "../read.ts";
-import type { ReadCall } from "../../service/service_call.ts";
+import type { ReadCall } from "../../service/calls/service_call.ts";
 
 const SCAN = { prefix: RANGE.prefix, revision, limit, ...READ };
 const failures = ["compacted", "future_revision"] as const;

@@ -5,7 +5,7 @@ import { ApiError, type FailureCode } from "@raftkv/core/api";
 import { SNAPSHOT_READ, SNAPSHOT_READ_OUTPUT, WATCH_OUTPUT } from "@raftkv/core/kv-connect";
 import { KvError, openKv } from "@raftkv/denokv";
 import { encodeKey } from "@raftkv/denokv/key";
-import { failureBody } from "../../../server/service/error_response.ts";
+import { failureBody } from "../../../server/service/calls/error_response.ts";
 import { VirtualTime } from "../virtual_time.ts";
 
 type Script = (url: string, init: RequestInit) => Response | Promise<Response>;

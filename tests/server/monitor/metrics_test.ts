@@ -1,7 +1,7 @@
 import { assertNotMatch, assertStringIncludes } from "@std/assert";
 import { DEFAULT_RETENTION_POLICY } from "@raftkv/core/kv";
 import { ApiError } from "@raftkv/core/api";
-import { metricsText } from "../../../server/service/metrics.ts";
+import { metricsText } from "../../../server/service/reports/metrics.ts";
 import { FakeService } from "../fake_service.ts";
 import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
 

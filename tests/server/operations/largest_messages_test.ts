@@ -4,7 +4,7 @@ import { assertEquals, assertGreater, assertRejects, assertThrows } from "@std/a
 import { ApiError, LIMITS } from "@raftkv/core";
 import { openKv } from "@raftkv/denokv";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
-import { checkMembersFit } from "../../../server/service/refusals.ts";
+import { checkMembersFit } from "../../../server/service/requests/refusals.ts";
 import { outcomeOf, Site } from "../../../tools/harness/site.ts";
 import { Ports } from "../../../tools/harness/ports.ts";
 import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";

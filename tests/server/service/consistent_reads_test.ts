@@ -3,8 +3,8 @@ import { ApiError } from "@raftkv/core/api";
 import { type KvReader, KvStateMachine } from "@raftkv/core/kv";
 import type { ReadProof } from "@raftkv/core/raft";
 import type { ReadMode, ReadTimings } from "@raftkv/core/replica";
-import { MachineFeed } from "../../../server/service/revision_feed.ts";
-import { ConsistentReads } from "../../../server/service/consistent_reads.ts";
+import { MachineFeed } from "../../../server/service/watches/revision_feed.ts";
+import { ConsistentReads } from "../../../server/service/requests/consistent_reads.ts";
 import type {
   Callbacks,
   CallOptions,

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { NodeId } from "@raftkv/core/raft";
-import { healthOf } from "../../../server/service/health.ts";
+import { healthOf } from "../../../server/service/reports/health.ts";
 
 Deno.test("a node whose disk is nearly full is healthy, and its answer says so", () => {
   const node = {

@@ -4,8 +4,8 @@ import { assert, assertEquals } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
 import { ANONYMOUS, type Command, type Key, type KvEvent, prefixEnd } from "@raftkv/core/kv";
 import { VIEW_MS_MAX, VIEWS_MAX } from "../../../core/kv/mvcc/event_history.ts";
-import { WatchSession } from "../../../server/service/range_watch.ts";
-import type { RangeWatch } from "../../../server/service/revision_feed.ts";
+import { WatchSession } from "../../../server/service/watches/range_watch.ts";
+import type { RangeWatch } from "../../../server/service/watches/revision_feed.ts";
 import { FakeService } from "../fake_service.ts";
 
 /** More watches or keys than one step takes. */

@@ -5,7 +5,7 @@ import { pcg32 } from "@raftkv/core";
 import type { Key } from "@raftkv/core/kv";
 import { isIn } from "../../../server/operations/browse/scan.ts";
 import type { Watch } from "../../../server/operations/watch_message.ts";
-import type { WatchSession } from "../../../server/service/range_watch.ts";
+import type { WatchSession } from "../../../server/service/watches/range_watch.ts";
 import { spendBudget } from "../../support/spent_budget.ts";
 import { FakeService } from "../fake_service.ts";
 import { turnsUntil, WatchingClient } from "./watching_client.ts";

@@ -3,7 +3,7 @@
 import { assert } from "@std/assert";
 import { ANONYMOUS, type KvReader } from "@raftkv/core/kv";
 import { systemHost } from "../../../server/host/system_host.ts";
-import type { ReadCall } from "../../../server/service/service_call.ts";
+import type { ReadCall } from "../../../server/service/calls/service_call.ts";
 import { watch, watchCall } from "../../../server/operations/watch.ts";
 import type { Watch } from "../../../server/operations/watch_message.ts";
 import type { KvService } from "../../../server/service/kv_service.ts";

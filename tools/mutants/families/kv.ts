@@ -56,7 +56,7 @@ export const KV: readonly Mutant[] = [
   {
     row: "K6",
     bug: "a watch that is read too slowly goes on with the present",
-    file: "server/service/range_watch.ts",
+    file: "server/service/watches/range_watch.ts",
     anchor: "      const { next: revision } = watch;",
     replacement: `      if (feed.revision - watch.next > 3) watch.next = feed.revision;
       const { next: revision } = watch;`,

@@ -107,7 +107,7 @@ export const LOCAL_STATE: readonly Mutant[] = [
   {
     row: "own 181",
     bug: "a node serves stale reads from whatever state it starts with",
-    file: "server/service/consistent_reads.ts",
+    file: "server/service/requests/consistent_reads.ts",
     anchor: "this.#node.hasState() || wanted.isOfMembers === true",
     replacement: "true",
     killer: test("server/node/restart_test.ts", "a node without a record refuses"),

@@ -117,7 +117,7 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 211",
     bug: "a watch of etcd's API that has waited once delivers nothing more",
-    file: "server/service/revision_feed.ts",
+    file: "server/service/watches/revision_feed.ts",
     anchor: "    watch.session.onWoken(watch);\n",
     replacement: "",
     killer: seeds("I27"),

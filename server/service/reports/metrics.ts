@@ -1,12 +1,12 @@
 // The metrics of a node. Where etcd has the same one, the name differs only in its first word.
 
-import { sizeBytesOf } from "../monitor/disk_gauge.ts";
+import { sizeBytesOf } from "../../monitor/disk_gauge.ts";
 import { diskBoundBytesOf } from "./host_status.ts";
 import { clusterBackups } from "./cluster_backups.ts";
-import type { ClusterService } from "./kv_service.ts";
-import type { Monitor, NodeGauges, StoreGauges } from "../monitor/monitor.ts";
-import { metric, type Series } from "../monitor/prometheus.ts";
-import type { Host } from "../host/host.ts";
+import type { ClusterService } from "../kv_service.ts";
+import type { Monitor, NodeGauges, StoreGauges } from "../../monitor/monitor.ts";
+import { metric, type Series } from "../../monitor/prometheus.ts";
+import type { Host } from "../../host/host.ts";
 
 /** Returns all metrics. */
 export async function metricsText(service: ClusterService): Promise<string> {

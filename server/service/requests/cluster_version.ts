@@ -4,8 +4,8 @@ import { ApiError, FAILURES } from "@raftkv/core";
 import { type KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
 import type { NodeId } from "@raftkv/core/raft";
 import { VERSION_EXTENDED, VERSION_REPORTS } from "@raftkv/transport";
-import type { Host } from "../host/host.ts";
-import type { Callbacks, KvService, TimeLimit } from "./kv_service.ts";
+import type { Host } from "../../host/host.ts";
+import type { Callbacks, KvService, TimeLimit } from "../kv_service.ts";
 
 /** The parts of a node that know versions. */
 export interface ClusterVersionOptions {

@@ -1,7 +1,7 @@
 // Combines the backups of this node with those that its peers report.
 
 import type { BackupsJson } from "@raftkv/core/api";
-import type { ClusterService } from "./kv_service.ts";
+import type { ClusterService } from "../kv_service.ts";
 
 /** Returns the scheduled backups of the cluster; null if no connected member writes any. */
 export function clusterBackups({ nodeId, monitor, reports }: ClusterService): BackupsJson | null {

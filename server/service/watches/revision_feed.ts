@@ -3,9 +3,9 @@
 
 import { EventHistory, type EventQuery, type QuietSpan } from "@raftkv/core/internal";
 import type { Key, KvEvent, KvStateMachine, WatchScope } from "@raftkv/core/kv";
-import type { Host } from "../host/host.ts";
-import { seededRandom } from "../host/random.ts";
-import { type RunOptions, runSteps, STEP_WORK, type Steps } from "../steps.ts";
+import type { Host } from "../../host/host.ts";
+import { seededRandom } from "../../host/random.ts";
+import { type RunOptions, runSteps, STEP_WORK, type Steps } from "../../steps.ts";
 import { ChangeIndex } from "./change_index.ts";
 import { RangeIndex } from "./range_index.ts";
 import { SharedWork } from "./shared_work.ts";

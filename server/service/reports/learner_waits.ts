@@ -2,7 +2,7 @@
 
 import type { MemberJson } from "@raftkv/core/api";
 import type { Configuration, NodeId } from "@raftkv/core/raft";
-import type { ClusterService } from "./kv_service.ts";
+import type { ClusterService } from "../kv_service.ts";
 
 /** Returns what a learner lacks; undefined for a voter, and for a learner that is meant to stay one. */
 export function waitOf(

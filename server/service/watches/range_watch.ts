@@ -4,8 +4,8 @@
 
 import type { ApiError } from "@raftkv/core/api";
 import type { Caller, Key, KvEvent } from "@raftkv/core/kv";
-import { runSteps, STEP_WORK, type Steps, workOfBytes } from "../steps.ts";
-import type { KvService } from "./kv_service.ts";
+import { runSteps, STEP_WORK, type Steps, workOfBytes } from "../../steps.ts";
+import type { KvService } from "../kv_service.ts";
 import { countBefore } from "./range_index.ts";
 import type { RangeWatch } from "./revision_feed.ts";
 import { WatchQueue } from "./watch_queue.ts";

@@ -13,19 +13,19 @@ import {
   type Refused,
 } from "@raftkv/core/kv";
 import { ReplayedFailure } from "./error_response.ts";
-import type {
-  Callbacks,
-  CallOptions,
-  ClusterService,
-  KvService,
-  ReadConsistency,
-} from "./kv_service.ts";
-import type { ResponseInfo } from "./response_info.ts";
-import type { ChunkedText } from "../json/chunked_text.ts";
-import type { Action } from "../auth/audit_log.ts";
-import type { Guard } from "../auth/guard.ts";
-import type { Pipeline } from "../flow/mod.ts";
-import { TIMEOUT_MS_DEFAULT } from "./timeout.ts";
+import {
+  type Callbacks,
+  type CallOptions,
+  type ClusterService,
+  type KvService,
+  type ReadConsistency,
+  TIMEOUT_MS_DEFAULT,
+} from "../kv_service.ts";
+import type { ResponseInfo } from "../response_info.ts";
+import type { ChunkedText } from "../../json/chunked_text.ts";
+import type { Action } from "../../auth/audit_log.ts";
+import type { Guard } from "../../auth/guard.ts";
+import type { Pipeline } from "../../flow/mod.ts";
 
 /** A response, the same over HTTP and WebSocket. */
 export interface ServiceResponse {

@@ -3,8 +3,8 @@
 
 import type { HostJson } from "@raftkv/core/api";
 import type { NodeId } from "@raftkv/core/raft";
-import type { NodeGauges } from "../monitor/monitor.ts";
-import type { ClusterService } from "./kv_service.ts";
+import type { NodeGauges } from "../../monitor/monitor.ts";
+import type { ClusterService } from "../kv_service.ts";
 
 /** Returns the status of the node's machine, without waiting for its disk; null without gauges. */
 export function hostStatusOf(

@@ -10,11 +10,11 @@ import type {
   ReadConsistency,
   RevisionFeed,
   TimeLimit,
-} from "./kv_service.ts";
+} from "../kv_service.ts";
 import { stateLostFailure } from "./refusals.ts";
-import { readSpans, type ResponseInfo } from "./response_info.ts";
-import { Pacer } from "../flow/mod.ts";
-import type { Host } from "../host/host.ts";
+import { readSpans, type ResponseInfo } from "../response_info.ts";
+import { Pacer } from "../../flow/mod.ts";
+import type { Host } from "../../host/host.ts";
 
 /** Dependencies of the reads of a node. */
 export interface ReadingNode {

@@ -9,8 +9,8 @@ import type {
   RequestFailure,
   RequestId,
 } from "@raftkv/core/replica";
-import type { Clock } from "../host/host.ts";
-import type { Callbacks, TimeLimit } from "./kv_service.ts";
+import type { Clock } from "../../host/host.ts";
+import type { Callbacks, TimeLimit } from "../kv_service.ts";
 
 /** Any reply but a failure. */
 export type Success<Result> = Exclude<Reply<Result>, { kind: "failed" }>;

@@ -3,7 +3,7 @@
 
 import { countWhile, type EventHistory } from "@raftkv/core/internal";
 import type { Key, KeyRange } from "@raftkv/core/kv";
-import { STEP_WORK } from "../steps.ts";
+import { STEP_WORK } from "../../steps.ts";
 import { countBefore } from "./range_index.ts";
 
 /** The changes of some revisions in a row. */

@@ -1,6 +1,6 @@
 // Builds a message once for all watches that ask for it at about the same time.
 
-import { type RunOptions, runSteps, type Steps, workOfBytes } from "../steps.ts";
+import { type RunOptions, runSteps, type Steps, workOfBytes } from "../../steps.ts";
 
 /** The result of some steps, and their work. */
 interface Built<Result> {
