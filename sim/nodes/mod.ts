@@ -13,4 +13,4 @@ export {
   planOf as machinePlanOf,
   runSeed as runMachineSeed,
 } from "./program/run.ts";
-export type { Happening, Plan } from "./plan.ts";
+export { describePlan, type Happening, type Plan } from "./plan.ts";

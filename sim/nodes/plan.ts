@@ -73,7 +73,9 @@ export function drawPlan(
     faultMs: dice.logUniform(1_000, 6_000),
     procedureMs: dice.logUniform(1_500, 5_000),
     stormMs: Math.min(stormMsMax, Math.round(dice.between(12_000, 30_000))),
-    faults: happenings.filter(({ share }) => dice.chance(share)).map(({ name }) => name)
+    // Each has its own generator, so that a further one changes no other choice of a seed.
+    faults: happenings.filter(({ name, share }) => new Dice(seed, name).chance(share))
+      .map(({ name }) => name)
       .filter((name) => !without.includes(name)),
     historyRevisions: dice.chance(0.2) ? 40 : null,
   };
@@ -84,8 +86,8 @@ export function describePlan(plan: Plan): string {
   return [
     `${plan.founders + plan.joiners} nodes`,
     ...plan.joiners > 0 ? ["grown from one"] : [],
-    ...plan.heals ? ["healing"] : [],
-    ...plan.versionMax === null ? [] : [`version ${plan.versionMax}`],
+    plan.heals ? "healing" : "heal off",
+    ...plan.versionMax === null ? ["latest version"] : [`version ${plan.versionMax}`],
     ...plan.hasBackups ? ["scheduled backups"] : [],
     ...plan.historyRevisions === null ? [] : ["short history"],
     plan.faults.join(" ") || "no faults",

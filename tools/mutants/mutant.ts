@@ -18,10 +18,14 @@ export type Killer =
     readonly harness: "sim" | "nodes" | "machine";
     /** The first seed; 1 if not given. A rare bug begins near a seed that finds it. */
     readonly from?: number;
-    /** Most seeds that it may take. */
+    /** Most seeds that it may run. */
     readonly seeds: number;
-    /** Words of a plan of replicas, as "heavy": seeds whose plan lacks one are passed over. */
+    /** Words of a plan, as "heavy" or "healing": seeds whose plan lacks one are passed over. */
     readonly plan?: readonly string[];
+    /** As `--only` of `deno task sim`. Seeds whose plan lacks one of these are passed over. */
+    readonly only?: readonly string[];
+    /** As `--storm-ms`. */
+    readonly stormMsMax?: number;
     /** First words of the rules that may be broken. */
     readonly rules: readonly string[];
   }

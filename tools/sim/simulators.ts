@@ -1,6 +1,7 @@
 // The simulators that `deno task sim` runs.
 
 import {
+  describePlan,
   FAULT_CLASSES,
   KV,
   type PlanLimits,
@@ -20,6 +21,8 @@ export interface Simulator extends Shrinkable {
   readonly marks: readonly string[];
   /** The least average number of answered requests in a run of a large batch. */
   readonly answeredMeanMin: number;
+  /** Returns the plan of a seed in one line. */
+  describePlan(seed: number): string;
   /** Runs a seed, and gives each event to `onLine`. */
   runSeed(
     seed: number,
@@ -37,6 +40,7 @@ export const SIMULATORS: Readonly<Record<SimulatorName, Simulator>> = {
     marks: [...WORLD_MARKS, ...KV.marks],
     answeredMeanMin: 100,
     planOf,
+    describePlan: (seed) => describePlan(planOf(seed)),
     runSeed: (seed, options) => runSeed(seed, { workload: KV, ...options }),
   },
   nodes: {
@@ -44,6 +48,7 @@ export const SIMULATORS: Readonly<Record<SimulatorName, Simulator>> = {
     marks: nodes.MARKS,
     answeredMeanMin: 50,
     planOf: nodes.planOf,
+    describePlan: (seed) => nodes.describePlan(nodes.planOf(seed)),
     runSeed: nodes.runSeed,
   },
   machine: {
@@ -51,6 +56,7 @@ export const SIMULATORS: Readonly<Record<SimulatorName, Simulator>> = {
     marks: nodes.MACHINE_MARKS,
     answeredMeanMin: 30,
     planOf: nodes.machinePlanOf,
+    describePlan: (seed) => nodes.describePlan(nodes.machinePlanOf(seed)),
     runSeed: nodes.runMachineSeed,
   },
 };
