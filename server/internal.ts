@@ -8,6 +8,7 @@
 import { loadGrpc } from "./etcd/protocol/load_grpc.ts";
 
 export { scheduledAmong } from "./backups/files.ts";
+export { timingOf } from "./config/timing.ts";
 export { repeat, sleep } from "./host/clock.ts";
 export {
   type ByteStream,
@@ -33,6 +34,7 @@ export { decode as decodeProtobuf, encode as encodeProtobuf } from "./etcd/proto
 export { typeOf as protobufTypeOf } from "./etcd/protocol/message_type.ts";
 export { METHODS as ETCD_METHODS } from "./etcd/protocol/methods.ts";
 export { HpackDecoder } from "./listener/http2/hpack.ts";
+export type { LoopParts } from "./node/node_options.ts";
 export { startMachineOn } from "./node/start_machine.ts";
 export {
   type HostedStartOptions,

@@ -1,8 +1,8 @@
 // The parts from which a node is built.
 
-import type { Storage } from "@raftkv/core";
+import type { Storage, Transport } from "@raftkv/core";
 import type { Configuration, Entry, Member, NodeId, StoredEntry } from "@raftkv/core/raft";
-import type { StateMachine } from "@raftkv/core/replica";
+import type { Replica, StateMachine } from "@raftkv/core/replica";
 import type { Credentials } from "../auth/credentials.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { Origins } from "../config/origins.ts";
@@ -26,6 +26,16 @@ export interface Replicated<Result, Service extends NodeService<Result>> extends
   readonly machine: StateMachine<Result>;
   /** Creates the API in front of the replica. */
   readonly createService: (options: NodeServiceOptions<Result>) => Service;
+}
+
+/** The parts that the event loop of a node drives. */
+export interface LoopParts {
+  readonly replica: Replica<unknown>;
+  readonly machine: StateMachine<unknown>;
+  readonly store: Storage;
+  readonly transport: Transport;
+  /** Identifies the data directory; undefined without one. */
+  readonly incarnation: string | undefined;
 }
 
 /** Everything that a node consists of. */

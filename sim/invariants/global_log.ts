@@ -2,7 +2,15 @@
 // it.
 
 import { decodeConfiguration } from "@raftkv/core/codec";
-import type { Configuration, Entry, LogIndex, NodeId, Term } from "@raftkv/core/raft";
+import {
+  type Configuration,
+  type Entry,
+  type LogIndex,
+  type LogPosition,
+  type NodeId,
+  POSITION_ZERO,
+  type Term,
+} from "@raftkv/core/raft";
 
 /** An entry that some disk has held. */
 export interface WrittenEntry {
@@ -18,24 +26,32 @@ export class GlobalLog {
   /** Entries of an earlier term than that of the leader that committed them. */
   inherited = 0;
   readonly #written = new Map<number, WrittenEntry>();
-  /** The term of each committed entry, and of the leader that found out; index 1 is at place 0. */
+  /** The term of each committed entry, and of the leader that found out, from the start on. */
   readonly #committed: { readonly term: Term; readonly by: Term }[] = [];
   readonly #configurations: { readonly index: LogIndex; readonly configuration: Configuration }[] =
     [];
 
+  readonly #firstIndex: number;
+
+  /** @param start The end of the snapshot from which the cluster was restored, if it was. */
+  constructor(start: LogPosition = POSITION_ZERO) {
+    this.#firstIndex = Math.max(1, start.index);
+    if (start.index > 0) this.commit(start.term, start.term);
+  }
+
   /** The last entry known to be committed; 0 if there is none. */
   get committedIndex(): LogIndex {
-    return this.#committed.length as LogIndex;
+    return this.#firstIndex + this.#committed.length - 1 as LogIndex;
   }
 
   /** The term of a committed entry, or undefined. */
   committedTerm(index: LogIndex): Term | undefined {
-    return this.#committed[index - 1]?.term;
+    return this.#committed[index - this.#firstIndex]?.term;
   }
 
   /** The term of the leader that found out that an entry is committed, or undefined. */
   committedBy(index: LogIndex): Term | undefined {
-    return this.#committed[index - 1]?.by;
+    return this.#committed[index - this.#firstIndex]?.by;
   }
 
   /** Returns the entry that was written at a position, or undefined. */
@@ -61,7 +77,8 @@ export class GlobalLog {
 
   /** The next entry, of `term`, is committed; the leader of term `by` has found out. */
   commit(term: Term, by: Term): void {
-    const index = this.#committed.push({ term, by }) as LogIndex;
+    this.#committed.push({ term, by });
+    const index = this.committedIndex;
     const entry = this.written(index, term)?.entry;
     if (entry?.kind !== "configuration") return;
     this.#configurations.push({ index, configuration: decodeConfiguration(entry.payload) });

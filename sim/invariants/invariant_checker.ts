@@ -8,6 +8,7 @@ import {
   type Envelope,
   type FlowControlOptions,
   type LogIndex,
+  type LogPosition,
   type Message,
   type NodeId,
   type NodeStatus,
@@ -78,7 +79,7 @@ export interface Sightings {
 /** All rules that hold at every moment. */
 export class InvariantChecker implements NodeObserver {
   readonly #nodes: () => readonly ObservableNode[];
-  readonly #globalLog = new GlobalLog();
+  readonly #globalLog: GlobalLog;
   readonly #hooks: Hooks;
   readonly #last = new Map<NodeId, NodeView>();
   readonly #messages = new Map<Message["type"], number>();
@@ -93,17 +94,19 @@ export class InvariantChecker implements NodeObserver {
    * @param timing The nodes' timeouts: the defaults of production, if not given.
    * @param windows The nodes' windows: the defaults of production, if not given.
    * @param statesMayDiffer Whether some machines are wrong on purpose, so that I13 is not asked for.
+   * @param start The end of the snapshot from which the cluster was restored, if it was.
    */
   constructor(
     nodes: () => readonly ObservableNode[],
-    { statesMayDiffer = false, timing = DEFAULT_TIMING, windows = DEFAULT_FLOW_CONTROL }: {
+    { statesMayDiffer = false, timing = DEFAULT_TIMING, windows = DEFAULT_FLOW_CONTROL, start }: {
       readonly statesMayDiffer?: boolean;
       readonly timing?: RaftTiming;
       readonly windows?: FlowControlOptions;
+      readonly start?: LogPosition | undefined;
     } = {},
   ) {
     this.#nodes = nodes;
-    const globalLog = this.#globalLog;
+    const globalLog = this.#globalLog = new GlobalLog(start);
     const node = (id: NodeId) => this.#node(id);
     const contact = new LeaderContact(timing);
     const responses = new FollowerResponses();

@@ -2,7 +2,7 @@
 
 import { HISTORY_RULES } from "@raftkv/sim/history";
 
-/** The promises, with their numbers in tests/README.md. */
+/** The promises, with their numbers in tests/README.md. Those of sim/invariants hold as well. */
 export const RULES = {
   oneLeader: "I1 election safety",
   acknowledged: HISTORY_RULES.acknowledged,
@@ -12,6 +12,8 @@ export const RULES = {
   fresh: HISTORY_RULES.fresh,
   watch: HISTORY_RULES.watch,
   fencing: HISTORY_RULES.fencing,
+  synced: "I33 what the store calls durable is synced",
+  whole: "I35 a start finds a snapshot and a log that reaches it",
   majority: "I38 a connected majority serves",
   deadline: "I39 every request ends",
   equalStates: "I45 members agree",

@@ -122,6 +122,14 @@ export class SimulatedDisk {
     };
   }
 
+  /** Takes the state that a start found in files, in place of its own. */
+  load({ hardState, snapshot, base, entries }: DurableState): void {
+    this.#hardState = hardState;
+    this.#snapshots = snapshot === null ? [] : [{ meta: snapshot, bytes: new Uint8Array() }];
+    this.#base = base;
+    this.#entries = [...entries];
+  }
+
   /** Restores compacted entries that a start found: files are deleted in large pieces. */
   regain({ base, entries }: DurableState): void {
     if (base.index >= this.#base.index) return;

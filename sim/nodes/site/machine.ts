@@ -2,7 +2,7 @@
 
 import type { Configuration, NodeId } from "@raftkv/core/raft";
 import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
-import type { StoreNode } from "@raftkv/server/internal";
+import type { LoopParts, StoreNode } from "@raftkv/server/internal";
 import { BackupShelf } from "../checks/backup_shelf.ts";
 import type { Plan } from "../plan.ts";
 import type { Dice } from "../world/dice.ts";
@@ -33,6 +33,8 @@ export interface Surroundings {
   readonly flags: Flags;
   /** The name of the present store. */
   readonly storeName: string;
+  /** Begins to observe the node of a machine, before its first turn. */
+  onStarted(machine: Machine, parts: LoopParts): void;
   /** Returns the stray nodes that a process has connected to. */
   straysMetBy(process: Process): readonly NodeRun[];
 }
@@ -128,7 +130,11 @@ export class Machine {
         memoryBytes: this.memoryBytes,
       }),
       config: loadNodeConfig({ flags: { ...flags, data: DATA }, env: ENVIRONMENT, file: null }),
-      start: (options) => this.#site.application.start(this, options),
+      start: (options) =>
+        this.#site.application.start(this, {
+          ...options,
+          beforeRun: (parts) => this.#site.onStarted(this, parts),
+        }),
       onEvent: (event) => this.#onEvent(run, event),
       onExit: (exit) => this.#onExit(run, exit),
     });

@@ -1,9 +1,12 @@
 // The state that a node had, and therefore owes to its readers after a start.
 
+import type { DiskLedger } from "../checks/disk_ledger.ts";
 import type { Exit, NodeRun } from "./node_run.ts";
 
 /** Follows the processes that run on one data directory. */
 export class PastState {
+  /** All that its store has called durable; null until a node has run on it. */
+  ledger: DiskLedger | null = null;
   #revision: number;
   #isKept = false;
   /** The revisions that the running process has applied, with the time for which it had been healthy. */

@@ -2,7 +2,11 @@
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { configurationOf, type Member, type NodeId } from "@raftkv/core/raft";
+import type { LoopParts } from "@raftkv/server/internal";
+import { StoredFiles } from "@raftkv/sim";
 import { BACKUP_FLAGS } from "../checks/backup_shelf.ts";
+import { DiskLedger } from "../checks/disk_ledger.ts";
+import { ObservedNode } from "../checks/observed_node.ts";
 import type { Plan } from "../plan.ts";
 import type { Dice } from "../world/dice.ts";
 import { CAPACITY_BYTES } from "../world/drive.ts";
@@ -10,7 +14,7 @@ import { Network } from "../world/network.ts";
 import type { Process } from "../world/process.ts";
 import type { World } from "../world/world.ts";
 import { type Application, STORE } from "./application.ts";
-import { type Flags, Machine } from "./machine.ts";
+import { DATA, type Flags, Machine } from "./machine.ts";
 import type { NodeRun } from "./node_run.ts";
 import { Store } from "./store.ts";
 
@@ -216,6 +220,19 @@ export class Site {
     }).join("\n");
   }
 
+  /** Begins to observe the node of a machine, before its first turn. */
+  onStarted(machine: Machine, parts: LoopParts): void {
+    if (machine.nodeId === null && !this.store.awaits({ id: parts.replica.id, url: machine.url })) {
+      machine.isStray = true;
+      this.world.note(`${machine.name} is a stray`);
+    }
+    const ledger = machine.past.ledger ??= new DiskLedger(this.world, {
+      name: machine.name,
+      files: new StoredFiles(machine.drive.files, DATA),
+    });
+    new ObservedNode(this, { machine, parts, ledger }).start();
+  }
+
   #observe(): void {
     const passedMs = this.world.nowMs - this.#observedMs;
     this.#observedMs = this.world.nowMs;
@@ -229,10 +246,6 @@ export class Site {
       if (run.status !== null && status.snapshotIndex > run.status.appliedIndex) {
         run.installs++;
         this.world.hit("a node installs a snapshot");
-      }
-      if (machine.nodeId === null && !this.store.awaits({ id: status.id, url: machine.url })) {
-        machine.isStray = true;
-        this.world.note(`${machine.name} is a stray`);
       }
       run.status = status;
       run.seenMs = this.world.nowMs;

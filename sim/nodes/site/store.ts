@@ -9,6 +9,7 @@ import {
   type NodeStatus,
   RESTORED_INDEX_MIN,
 } from "@raftkv/core/raft";
+import { RaftHistory } from "../checks/raft_history.ts";
 import type { World } from "../world/world.ts";
 import { Configurations, type Membership } from "./configurations.ts";
 
@@ -19,6 +20,8 @@ export class Store {
   /** The URL of its first member, if that began alone and empty. */
   soleFounderUrl: string | null = null;
   readonly configurations: Configurations;
+  /** The judge of its log. */
+  readonly history = new RaftHistory();
   /** The members that the operator has given up: removed, replaced, or without their disk. */
   readonly dismissed = new Set<NodeId | null>();
   /** The highest revision that any node has applied. */

@@ -4,6 +4,7 @@
 // caused drain, and only then runs the next one. One seed therefore gives one trace.
 
 import { crc32 } from "node:zlib";
+import { InvariantViolation } from "@raftkv/core";
 import { EventQueue, Marks, Trace, type Violation } from "@raftkv/sim";
 import { yieldToEventLoop } from "@raftkv/storage/memory";
 import { type Mark, type Rule, RULES } from "../rules.ts";
@@ -62,6 +63,17 @@ export class World {
   /** Ends the run with a broken promise, unless an earlier one has. */
   fail(rule: Rule, evidence: string): void {
     this.#violation ??= { invariant: RULES[rule], evidence };
+  }
+
+  /** Runs a check of invariants. A violation ends the run, and never reaches the observed code. */
+  check(invariants: () => void): void {
+    try {
+      invariants();
+    } catch (error) {
+      if (!(error instanceof InvariantViolation)) return this.onUncaught(error);
+      const [invariant = ""] = error.message.split(": {");
+      this.#violation ??= { invariant, evidence: JSON.stringify(error.detail ?? null) };
+    }
   }
 
   /** Ends the run with an exception that no code has caught. */

@@ -1,0 +1,136 @@
+// I31 to I35 for the data directory of a real node.
+//
+// The ledger takes a write once the store calls it durable, and the virtual disk must have synced it by
+// then. Raft's invariants compare each message with the ledger. Each start must find its contents.
+
+import { type Storage, StorageFullError } from "@raftkv/core";
+import { isCorrupt, isStateLost, type PersistBatch, type SnapshotMeta } from "@raftkv/core/raft";
+import { SimulatedDisk, type StoredFiles } from "@raftkv/sim";
+import { checkLastApplied, checkRecovered } from "@raftkv/sim/internal";
+import { snapshotName } from "@raftkv/storage/internal";
+import type { World } from "../world/world.ts";
+
+/** Takes the writes that a store calls durable. */
+export interface DurableWrites {
+  /** Called before the ledger takes a batch. */
+  onPersisting(batch: PersistBatch): void;
+  /** Called after it has. */
+  onPersisted(batch: PersistBatch): void;
+  onSnapshot(meta: SnapshotMeta): void;
+  onInstalled(meta: SnapshotMeta): void;
+}
+
+/** The durable state of one directory, over all processes that run on it. */
+export class DiskLedger {
+  readonly disk = new SimulatedDisk();
+  /** Whether a fault has ever damaged the directory. Damaged files stay after a repair. */
+  wasDamaged = false;
+  /** The length of each segment that a later batch proves to have been durable. */
+  provenBytes: ReadonlyMap<string, number> = new Map();
+  readonly #world: World;
+  readonly #name: string;
+  readonly #files: StoredFiles;
+  #wasOpened = false;
+  /** The writes in progress, which a crash may keep or lose. */
+  #writing: PersistBatch | null = null;
+  #installing: SnapshotMeta | null = null;
+
+  constructor(
+    world: World,
+    { name, files }: { readonly name: string; readonly files: StoredFiles },
+  ) {
+    this.#world = world;
+    this.#name = name;
+    this.#files = files;
+  }
+
+  /** Checks the state that a store has recovered, and follows its calls from now on. */
+  follow(store: Storage, writes: DurableWrites): void {
+    this.#world.check(() => this.#checkStart(store));
+    this.#world.spawn(async () => this.#checkSynced("its log", await this.#files.unsyncedLog()));
+    this.#followLog(store, writes);
+    this.#followSnapshots(store, writes);
+    const recordApplied = store.recordApplied!.bind(store);
+    store.recordApplied = async (applied) => {
+      await recordApplied(applied);
+      this.disk.lastApplied = this.disk.durableApplied = applied;
+    };
+  }
+
+  #checkStart({ recovered, lastApplied = null }: Storage): void {
+    const { disk, wasDamaged: isDamaged } = this;
+    if (this.#wasOpened) {
+      checkRecovered(disk, recovered, {
+        writing: this.#writing,
+        installing: this.#installing,
+        isDamaged,
+      });
+      if (!isDamaged && (isStateLost(recovered) || recovered.entries.some(isCorrupt))) {
+        this.#world.fail("whole", `${this.#name} lacks entries or its state, on a sound disk`);
+      }
+    }
+    checkLastApplied(disk, lastApplied);
+    disk.load(recovered);
+    disk.isStateLost = isStateLost(recovered);
+    this.#wasOpened = true;
+    this.#writing = this.#installing = null;
+  }
+
+  #followLog(store: Storage, writes: DurableWrites): void {
+    const append = store.append.bind(store);
+    let durableBytes = this.provenBytes;
+    store.append = async (batch) => {
+      this.#writing = batch;
+      try {
+        await append(batch);
+      } catch (error) {
+        // I34: no start may find a batch that a full disk has refused.
+        if (error instanceof StorageFullError) this.#writing = null;
+        throw error;
+      }
+      this.#checkSynced("a batch", this.#files.unsynced("log"));
+      this.#writing = null;
+      this.provenBytes = durableBytes;
+      durableBytes = this.#files.segmentBytes;
+      writes.onPersisting(batch);
+      this.disk.append(batch);
+      writes.onPersisted(batch);
+    };
+    const compact = store.compact.bind(store);
+    store.compact = (through) => {
+      this.disk.compact(through);
+      return compact(through);
+    };
+  }
+
+  #followSnapshots(store: Storage, writes: DurableWrites): void {
+    const unsynced = ({ last }: SnapshotMeta) =>
+      this.#files.unsynced("snapshot").filter((name) => name === snapshotName(last.index));
+    const save = store.saveSnapshot.bind(store);
+    store.saveSnapshot = async (...args) => {
+      const meta = await save(...args);
+      this.#checkSynced("its snapshot", unsynced(meta));
+      writes.onSnapshot(meta);
+      return meta;
+    };
+    const install = store.installSnapshot.bind(store);
+    store.installSnapshot = async (meta, verifier) => {
+      this.#installing = meta;
+      const isInstalled = await install(meta, verifier);
+      this.#installing = null;
+      if (!isInstalled) return false;
+      this.#checkSynced("a received snapshot", unsynced(meta));
+      this.disk.adopt(meta);
+      writes.onInstalled(meta);
+      return true;
+    };
+  }
+
+  #checkSynced(what: string, unsynced: readonly string[]): void {
+    if (unsynced.length === 0) return;
+    this.#world.fail(
+      "synced",
+      `${this.#name} calls ${what} durable, and has not synced ${unsynced}`,
+    );
+  }
+}

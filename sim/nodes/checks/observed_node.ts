@@ -1,0 +1,181 @@
+// Shows one process of a real node to the invariants of sim/invariants.
+//
+// It wraps the methods that the event loop calls, so it sees their true order. A message counts as sent
+// when the transport gets its bytes.
+//
+// A stray, a clone and any node after a breach share no log with the members. Only the rules that compare
+// a node's messages with its own disk hold for them.
+
+import { decodeMessage, encodeMessage } from "@raftkv/core/codec";
+import {
+  type BatchId,
+  type Configuration,
+  type Entry,
+  isCorrupt,
+  type NodeId,
+  type NodeStatus,
+} from "@raftkv/core/raft";
+import { type LoopParts, timingOf } from "@raftkv/server/internal";
+import {
+  type NodeObserver,
+  type ObservableDisk,
+  type ObservableNode,
+  SimulationObservers,
+} from "@raftkv/sim";
+import { DurablePromises, DurableTerms, OneVote } from "@raftkv/sim/internal";
+import type { Plan } from "../plan.ts";
+import type { Machine } from "../site/machine.ts";
+import type { NodeRun } from "../site/node_run.ts";
+import type { Store } from "../site/store.ts";
+import type { World } from "../world/world.ts";
+import type { DiskLedger } from "./disk_ledger.ts";
+
+/** A process that is about to take its first turn. */
+interface Started {
+  readonly machine: Machine;
+  readonly parts: LoopParts;
+  readonly ledger: DiskLedger;
+}
+
+/** One process, as the invariants see it. */
+export class ObservedNode implements ObservableNode {
+  readonly id: NodeId;
+  readonly incarnation: string;
+  readonly disk: ObservableDisk;
+  /** The time of the last input. To read the node's clock would count as work. */
+  readonly clock = { monotonicMs: 0 };
+  readonly #world: World;
+  readonly #store: Store;
+  readonly #run: NodeRun;
+  readonly #parts: LoopParts;
+  readonly #ledger: DiskLedger;
+  readonly #allRules: NodeObserver | null;
+  readonly #ownRules = new SimulationObservers([
+    new OneVote(),
+    new DurableTerms(),
+    new DurablePromises(),
+  ]);
+  /** The messages of the last turn that need not wait for the disk, and have not left yet. */
+  #immediateCount = 0;
+
+  constructor(
+    { world, plan, store }: { readonly world: World; readonly plan: Plan; readonly store: Store },
+    { machine, parts, ledger }: Started,
+  ) {
+    this.id = parts.replica.id;
+    this.incarnation = parts.incarnation!;
+    this.disk = ledger.disk;
+    this.#world = world;
+    this.#store = store;
+    this.#run = machine.run!;
+    this.#parts = parts;
+    this.#ledger = ledger;
+    const timing = timingOf(this.#run.config);
+    const start = parts.store.recovered.snapshot?.last;
+    this.#allRules = machine.isStray ? null : store.history.admit(this, { plan, timing, start });
+  }
+
+  get replica(): LoopParts["replica"] | null {
+    return this.#run.process.isAlive ? this.#parts.replica : null;
+  }
+
+  get configuration(): Configuration | null {
+    return this.replica?.configuration ?? null;
+  }
+
+  get configurationIndex(): number | null {
+    return this.replica?.configurationIndex ?? null;
+  }
+
+  get stateHash(): string | null {
+    return this.#parts.machine.stateHash ?? null;
+  }
+
+  status(): NodeStatus | null {
+    return this.replica?.status() ?? null;
+  }
+
+  /** Reports the start, and all events until the end of the process. */
+  start(): void {
+    this.#followStore();
+    this.#followReplica();
+    this.#followMachine();
+    this.#followTransport();
+    this.#check((rules) => rules.onStarted(this));
+    this.#run.process.resources.add({ release: () => this.#allRules?.onCrashed(this.id) });
+  }
+
+  #followStore(): void {
+    const { store } = this.#parts;
+    this.#ledger.follow(store, {
+      onPersisting: (batch) => this.#check((rules) => rules.onPersisting(this, batch)),
+      onPersisted: (batch) => this.#check((rules) => rules.onPersisted(this, batch)),
+      onSnapshot: (meta) => this.#check((rules) => rules.onSnapshot(this, meta)),
+      onInstalled: (meta) => this.#check((rules) => rules.onInstalled(this, meta)),
+    });
+    // The rules compare the recovered log with what was written, and learn of a batch that a crash has kept.
+    const { hardState } = store.recovered;
+    const entries = store.recovered.entries.filter((entry): entry is Entry => !isCorrupt(entry));
+    const found = { ticket: 0 as BatchId, hardState, entries, repairs: [] };
+    this.#check((rules) => rules.onPersisted(this, found));
+  }
+
+  #followReplica(): void {
+    const { replica } = this.#parts;
+    const step = replica.step.bind(replica);
+    replica.step = (now, input) => {
+      this.clock.monotonicMs = now.monotonicMs;
+      this.#check((rules) => {
+        if (input.kind !== "message") return rules.onTold(this, input);
+        const { from, message } = input;
+        rules.onDelivered(this, from, this.#store.history.intern(from, encodeMessage(message)));
+        rules.onReceived(this, from, message);
+      });
+      step(now, input);
+    };
+    const drain = replica.drain.bind(replica);
+    replica.drain = (hasTime) => {
+      const ready = drain(hasTime);
+      this.#immediateCount = ready.sendNow.length;
+      this.#check((rules) => {
+        rules.onStepped(this);
+        if (ready.persist !== null) rules.onWriting(this, ready.persist);
+      });
+      return ready;
+    };
+  }
+
+  #followMachine(): void {
+    const { machine } = this.#parts;
+    const apply = machine.apply.bind(machine);
+    machine.apply = (entry) => {
+      this.#check((rules) => rules.onApplied(this.id, entry));
+      const result = apply(entry);
+      this.#check((rules) => rules.onCarriedOut(this.id, entry, result));
+      return result;
+    };
+  }
+
+  #followTransport(): void {
+    const { transport } = this.#parts;
+    const send = transport.send.bind(transport);
+    transport.send = (to, bytes) => {
+      const hasWaited = --this.#immediateCount < 0;
+      this.#check((rules) => {
+        const message = decodeMessage(bytes);
+        if (message.type === "malformed") throw new Error(`Cannot decode: ${message.reason}`);
+        const envelope = { to, message };
+        if (hasWaited) rules.onReleased(this, [envelope]);
+        rules.onSent(this, envelope);
+        rules.onPosted(this, to, this.#store.history.intern(this.id, bytes));
+      });
+      return send(to, bytes);
+    };
+  }
+
+  #check(report: (rules: NodeObserver) => void): void {
+    if (!this.#run.process.isAlive) return;
+    const rules = this.#store.isBreached ? this.#ownRules : this.#allRules ?? this.#ownRules;
+    this.#world.check(() => report(rules));
+  }
+}

@@ -1,0 +1,50 @@
+// The log of one store, as Raft's invariants judge it. A restore or a recovery begins another.
+
+import { crc32 } from "node:zlib";
+import {
+  DEFERRING_FLOW_CONTROL,
+  type LogPosition,
+  type NodeId,
+  type RaftTiming,
+} from "@raftkv/core/raft";
+import { InvariantChecker, type ObservableNode } from "@raftkv/sim";
+import type { Plan } from "../plan.ts";
+
+/** The faults that make a state wrong on purpose. */
+const STATES_MAY_DIFFER = ["lost-state"];
+
+/** The circumstances of a node's start. Those of the first node hold for the store. */
+interface Start {
+  readonly plan: Plan;
+  readonly timing: RaftTiming;
+  /** The end of its snapshot, if it has one. */
+  readonly start: LogPosition | undefined;
+}
+
+/** The nodes of one store, and their checker. */
+export class RaftHistory {
+  /** The latest process of each node. A disk that is lost still counts for what it has acknowledged. */
+  #nodes: readonly ObservableNode[] = [];
+  readonly #messages = new Map<string, Uint8Array>();
+  #checker: InvariantChecker | null = null;
+
+  /** Takes a process that starts, and returns the checker; null for the clone of a running node. */
+  admit(node: ObservableNode, { plan, timing, start }: Start): InvariantChecker | null {
+    const former = this.#nodes.find(({ id }) => id === node.id);
+    if (former?.status()) return null;
+    this.#nodes = [...this.#nodes.filter((each) => each !== former), node];
+    return this.#checker ??= new InvariantChecker(() => this.#nodes, {
+      timing,
+      start,
+      windows: DEFERRING_FLOW_CONTROL,
+      statesMayDiffer: STATES_MAY_DIFFER.some((name) => plan.faults.includes(name)),
+    });
+  }
+
+  /** Returns one array for all equal messages of a sender. I44 compares by identity, and sockets copy. */
+  intern(from: NodeId, bytes: Uint8Array): Uint8Array {
+    const key = `${from} ${crc32(bytes)}`;
+    if (!this.#messages.has(key)) this.#messages.set(key, bytes);
+    return this.#messages.get(key)!;
+  }
+}
