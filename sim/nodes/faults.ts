@@ -4,7 +4,8 @@ import type { Happening } from "./plan.ts";
 import type { Machine } from "./site/machine.ts";
 import type { Site } from "./site/site.ts";
 import type { Dice } from "./world/dice.ts";
-import { CAPACITY_BYTES } from "./world/drive.ts";
+import { CAPACITY_BYTES, type OperationKind } from "./world/drive.ts";
+import { DRIFT_MAX } from "./world/hardware_clock.ts";
 import type { Cut } from "./world/network.ts";
 import { Socket } from "./world/socket.ts";
 
@@ -26,6 +27,17 @@ const WRITE_WAIT_MS_MAX = 1_000;
 
 /** The part of the sizing rule that depends neither on the state nor on the settings. */
 const LOG_ROOM_BYTES_MIN = 72 * 2 ** 20;
+
+/** The operations that fail together. */
+const FAILING: readonly (readonly OperationKind[])[] = [
+  ["read"],
+  ["write"],
+  ["sync"],
+  ["sync", "sync_directory"],
+  ["create", "rename", "remove", "truncate", "sync_directory"],
+];
+
+const YEAR_MS = 365 * 86_400_000;
 
 /** All classes of faults. */
 export const FAULTS: readonly Fault[] = [
@@ -164,6 +176,57 @@ export const FAULTS: readonly Fault[] = [
     },
   },
   {
+    name: "full-disk",
+    what: "other files fill a disk, or all disks",
+    share: 0.3,
+    async cause(site, target) {
+      const { durationMs, dice } = target;
+      const disks = oneOrAll(site, target).map(({ drive }) => drive.files);
+      for (const files of disks) {
+        files.capacityBytes = Math.max(
+          0,
+          files.usedBytes + Math.floor(dice.between(-12_000, 4_000)),
+        );
+        files.isQuota = dice.chance(0.5);
+      }
+      await Promise.all([site.world.sleep(durationMs), maybeRestart(site, target)]);
+      for (const files of disks) files.capacityBytes = CAPACITY_BYTES;
+    },
+  },
+  {
+    name: "io-error",
+    what: "reads, writes or syncs of a disk fail, now and then or always",
+    share: 0.3,
+    async cause(site, target) {
+      const { machine, durationMs, dice } = target;
+      const kinds = dice.pick(FAILING)!;
+      const share = dice.pick([0.05, 0.3, 1])!;
+      machine.drive.fails = (kind) => {
+        const fails = kinds.includes(kind) && dice.chance(share);
+        if (fails) site.world.note(`${machine.name} fails to ${kind}`);
+        return fails;
+      };
+      await Promise.all([site.world.sleep(durationMs / 2), maybeRestart(site, target)]);
+      machine.drive.fails = null;
+    },
+  },
+  {
+    name: "wrong-clock",
+    what: "a clock, or each one, jumps by up to a year and drifts until it is corrected",
+    share: 0.3,
+    async cause(site, target) {
+      const { durationMs, dice } = target;
+      const machines = oneOrAll(site, target);
+      for (const { name, clock } of machines) {
+        clock.aheadMs = dice.pick([1, -1])! * Math.round(dice.logUniform(1_000, YEAR_MS));
+        clock.rate = 1 + dice.between(-DRIFT_MAX, DRIFT_MAX);
+        site.world.note(`${name} is ${clock.aheadMs} ms ahead`);
+      }
+      await Promise.all([site.world.sleep(durationMs), maybeRestart(site, target)]);
+      for (const { clock } of machines) clock.correct();
+    },
+  },
+  {
     name: "damaged-backup",
     what: "the latest backup of a machine is damaged while it is off, and its disk is small after",
     share: 0.3,
@@ -193,6 +256,17 @@ export async function causeFault(
   await fault.cause(site, { machine, durationMs, dice });
 }
 
+function oneOrAll({ machines }: Site, { machine, dice }: Target): readonly Machine[] {
+  return dice.chance(0.25) ? [...machines] : [machine];
+}
+
+/** Sometimes restarts a node, so that a fault also meets its stop and its start. */
+async function maybeRestart(site: Site, { machine, dice }: Target): Promise<void> {
+  if (!dice.chance(0.3)) return;
+  await machine.stop();
+  await site.startAfter(machine, 0);
+}
+
 /** Waits until about the time at which a machine finishes a write, since little happens between writes. */
 async function nextWrite(site: Site, { machine, dice }: Omit<Target, "durationMs">): Promise<void> {
   const { world, plan } = site;
@@ -204,7 +278,7 @@ async function nextWrite(site: Site, { machine, dice }: Omit<Target, "durationMs
 /** Waits until a machine changes its disk, or has been idle for a while. */
 async function nextOperation({ world }: Site, { drive }: Machine): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
-  drive.files.beforeOperation = () => resolve();
+  drive.onChange = resolve;
   await Promise.race([promise, world.sleep(WRITE_WAIT_MS_MAX)]);
 }
 

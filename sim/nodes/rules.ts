@@ -13,6 +13,7 @@ export const RULES = {
   watch: HISTORY_RULES.watch,
   fencing: HISTORY_RULES.fencing,
   synced: "I33 what the store calls durable is synced",
+  fullDisk: "I34 a node outlives a full disk",
   whole: "I35 a start finds a snapshot and a log that reaches it",
   majority: "I38 a connected majority serves",
   deadline: "I39 every request ends",
@@ -37,6 +38,7 @@ export const RULES = {
   choice: "I71 the manual's restore takes the backup of the right store",
   lastCopy: "I72 a witness keeps the last copy, and the loss is reported",
   removed: "I73 a removed member finds out",
+  clocks: "I83 wrong clocks change no expiry, and are reported",
 } as const;
 
 /** One of {@linkcode RULES}. */
@@ -91,6 +93,12 @@ export const MARKS = [
   "a cluster is recovered from one member",
   "a second store serves until a member with data returns",
   "the old directory of a healed member returns in vain",
+  "a node exits for an I/O error",
+  "a full disk has space again",
+  "peers repair a damaged node",
+  "a damaged member is replaced",
+  "a member joins a leader whose snapshot is damaged",
+  "keys expire in time under wrong clocks",
   "a node installs a snapshot",
   "a restarted node serves a stale read without a leader",
   "a plain write outlives a change of leader",

@@ -3,10 +3,12 @@
 
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import { checkAgreement, checkRestored, readLedger } from "./checks/agreement.ts";
+import { CLOCK_JUMP } from "./checks/clocks.ts";
 import type { LedgerState } from "./clients/ledger.ts";
 import { Residents } from "./clients/residents.ts";
 import { Workload } from "./clients/workload.ts";
 import { FAULTS } from "./faults.ts";
+import { DAMAGED_DISK, ROTTEN_SNAPSHOT } from "./operator/damage.ts";
 import { type Disaster, DISASTERS } from "./operator/disasters.ts";
 import { BREACHES } from "./operator/breaches.ts";
 import { BULK_PROCEDURES } from "./operator/bulk_changes.ts";
@@ -25,7 +27,11 @@ const PROCEDURES = [
   ...MAINTENANCE_PROCEDURES,
   ...BULK_PROCEDURES,
   ...MISTAKES,
+  DAMAGED_DISK,
 ];
+
+/** The procedures that need a calm store, in their order. */
+const LAST_PROCEDURES = [CLOCK_JUMP, ROTTEN_SNAPSHOT, SLOW_READERS, SMALLER_HOSTS];
 
 /** All that may happen in a run. */
 export const HAPPENINGS: readonly Happening[] = [
@@ -33,8 +39,7 @@ export const HAPPENINGS: readonly Happening[] = [
   ...PROCEDURES,
   ...DISASTERS,
   ...BREACHES,
-  SMALLER_HOSTS,
-  SLOW_READERS,
+  ...LAST_PROCEDURES,
 ];
 
 /** Returns the plan of a seed. */
@@ -81,7 +86,7 @@ class Run {
     }
     if (disaster !== undefined) await this.#outlive(disaster, before);
     this.#residents.end();
-    for (const { name, run } of this.#storm.planned([SLOW_READERS, SMALLER_HOSTS])) {
+    for (const { name, run } of this.#storm.planned(LAST_PROCEDURES)) {
       await this.#storm.finish(name, run);
     }
   }

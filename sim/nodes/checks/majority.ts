@@ -55,7 +55,7 @@ function drawMajority({ machines, store }: Site, dice: Dice): Machine[] | null {
     hasUrlOf(one.configuration, other) || hasUrlOf(other.configuration, one);
   let majority: Machine[] = [];
   for (const machine of dice.shuffled(machines)) {
-    if (!machine.isEnabled || machine.isStray || !isListed(machine)) continue;
+    if (!machine.isEnabled || machine.isStray || machine.isDamaged || !isListed(machine)) continue;
     if (majority.every((other) => canLink(machine, other))) majority.push(machine);
   }
   const isQuorum = (some: readonly Machine[]) =>

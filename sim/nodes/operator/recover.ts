@@ -51,6 +51,7 @@ export async function recoverOn(
 ): Promise<{ readonly state: KvStateMachine; readonly revision: number }> {
   const nowMs = Math.floor(WALL_AT_START_MS + site.world.nowMs);
   const clusterId = dice.bytes(16).toHex();
+  drive.mend();
   let kept;
   await recoverAsNewCluster(DATA, {
     nodeId: member.id,

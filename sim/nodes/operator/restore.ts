@@ -51,6 +51,7 @@ function unlessDamaged(error: unknown): null {
 export async function maybeRestore({ flags, drive }: Machine, { bytes }: Backup): Promise<boolean> {
   const { id, cluster } = flags;
   if (id === undefined || cluster === undefined) return false;
+  drive.mend();
   await restoreBackup(await loadBackupFrom(ReadableStream.from([bytes]), "backup"), {
     directory: DATA,
     id: id as NodeId,

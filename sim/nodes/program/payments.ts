@@ -125,8 +125,13 @@ export class Payments implements Load {
     this.open.delete(request);
     world.note(`${what}: ${result instanceof Failure ? result.code : JSON.stringify(result)}`);
     if (!(result instanceof Failure)) this.answered++;
-    else if (!UNAVAILABLE.has(result.code)) world.fail("exception", `${what}: ${result.message}`);
+    else if (!this.#isExpected(result)) world.fail("exception", `${what}: ${result.message}`);
     return result;
+  }
+
+  #isExpected({ code }: Failure): boolean {
+    return UNAVAILABLE.has(code) ||
+      (code === "storage_full" && this.#site.plan.faults.includes("full-disk"));
   }
 }
 

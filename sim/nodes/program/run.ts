@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import { checkAgreement } from "../checks/agreement.ts";
 import { FAULTS } from "../faults.ts";
+import { DAMAGED_DISK } from "../operator/damage.ts";
 import { MAINTENANCE_PROCEDURES, saveBackup } from "../operator/maintenance.ts";
 import { MEMBER_PROCEDURES } from "../operator/members.ts";
 import type { Job } from "../operator/operator.ts";
@@ -21,7 +22,7 @@ import { Payments } from "./payments.ts";
 import { RELEASE_PROCEDURES } from "./releases.ts";
 
 /** A program's state has no quota. */
-const SHARED_PROCEDURES = [...MEMBER_PROCEDURES, ...MAINTENANCE_PROCEDURES]
+const SHARED_PROCEDURES = [...MEMBER_PROCEDURES, ...MAINTENANCE_PROCEDURES, DAMAGED_DISK]
   .filter(({ name }) => name !== "quota");
 
 const RESTORE: Happening = {

@@ -3,10 +3,12 @@
 import type { Configuration, NodeId } from "@raftkv/core/raft";
 import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
 import type { LoopParts, StoreNode } from "@raftkv/server/internal";
+import { CorruptLogError } from "@raftkv/storage";
 import { BackupShelf } from "../checks/backup_shelf.ts";
 import type { Plan } from "../plan.ts";
 import type { Dice } from "../world/dice.ts";
-import { Drive, type FileCopy } from "../world/drive.ts";
+import { Drive, type FileCopy, IO_ERROR } from "../world/drive.ts";
+import { HardwareClock } from "../world/hardware_clock.ts";
 import type { Network } from "../world/network.ts";
 import { Process } from "../world/process.ts";
 import { virtualHost } from "../world/virtual_host.ts";
@@ -50,6 +52,7 @@ export interface Volume extends Pick<Machine, "nodeId" | "configuration" | "isSt
 export class Machine {
   readonly name: string;
   readonly drive: Drive;
+  readonly clock = new HardwareClock();
   /** The scheduled backups on it. */
   readonly backups: BackupShelf;
   /** Its IP address. */
@@ -76,10 +79,14 @@ export class Machine {
   isStray = false;
   /** Whether its settings may not fit an empty directory, so that its node may refuse to start. */
   hasOldSettings = false;
+  /** Whether a fault has damaged its data directory, and the repair has not ended. */
+  isDamaged = false;
   /** Whether its last process has ended with an error. */
   hasFailed = false;
   /** The factor by which its processor is slower than usual. */
   #slowness = 1;
+  /** The process that has exited with code 1, until the service manager starts the next. */
+  #restart: Process | null = null;
   readonly #site: Surroundings;
   readonly #dice: Dice;
 
@@ -100,7 +107,8 @@ export class Machine {
 
   /** Whether its node runs, with no fault of the machine. */
   get isHealthy(): boolean {
-    return this.run?.process.isPaused === false && this.drive.extraMs === 0 && this.#slowness === 1;
+    return this.run?.process.isPaused === false && this.drive.extraMs === 0 && !this.drive.isFull &&
+      this.#slowness === 1;
   }
 
   /** Slows the processor down by a factor; 1 for its usual speed. */
@@ -118,15 +126,16 @@ export class Machine {
     this.#note(`starts ${Object.entries(this.flags).flat().join(" ")}`);
     network.silent.delete(this.address);
     this.hasFailed = false;
+    this.#restart = null;
     const process = new Process(world, this.address);
-    const aheadMs = this.#dice.between(-CLOCK_ERROR_MS_MAX, CLOCK_ERROR_MS_MAX);
+    const errorMs = this.#dice.between(-CLOCK_ERROR_MS_MAX, CLOCK_ERROR_MS_MAX);
     const run: NodeRun = new NodeRun({
       process,
       host: virtualHost(process, {
         network,
         drive: this.drive,
         dice: this.#dice,
-        aheadMs,
+        clock: this.clock.mount(process, errorMs),
         memoryBytes: this.memoryBytes,
       }),
       config: loadNodeConfig({ flags: { ...flags, data: DATA }, env: ENVIRONMENT, file: null }),
@@ -158,6 +167,7 @@ export class Machine {
   cutPower(): void {
     this.#note("loses its power");
     this.run?.crash({ isPowerCut: true });
+    this.#restart = null;
     this.drive.cutPower();
     this.backups.check();
     this.#site.network.silent.add(this.address);
@@ -173,7 +183,7 @@ export class Machine {
     this.#note("loses its data");
     this.drive.empty(DATA);
     this.isEnabled = false;
-    this.isStray = this.hasOldSettings = false;
+    this.isStray = this.hasOldSettings = this.isDamaged = false;
     this.nodeId = this.configuration = null;
     this.past = new PastState(revision);
   }
@@ -201,15 +211,20 @@ export class Machine {
     if (event.kind === "joining" || event.kind === "awaits_promotion") run.waitsFor = event.problem;
     if (event.kind === "peer_up") run.peers.add(event.peer);
     if (event.kind === "peer_down") run.peers.delete(event.peer);
+    if (event.kind === "clock_skew") run.skewedPeers.add(event.peer);
+    if (event.kind === "clocks_agree") run.skewedPeers.delete(event.peer);
+    if (kind === "failed") run.isStopping = true;
+    if (kind === "damaged" || kind === "repaired") run.lacksData = kind === "damaged";
+    if (kind === "repaired") this.#site.world.hit("peers repair a damaged node");
+    if (kind === "has_room") this.#site.world.hit("a full disk has space again");
     if (event.kind === "backup_saved") this.backups.onSaved(event.file);
     if (event.kind === "backup_failed" && this.backups.maybeTakeReport(event.reason)) return;
     if (event.kind === "backup_failed" && this.#maySkip(event.reason)) {
       return this.#site.world.hit("a backup is skipped for the log");
     }
-    const isUnexpected = kind === "internal_error" || kind === "backup_failed" ||
-      kind === "damaged";
-    if (!isUnexpected) return;
+    if (kind !== "internal_error" && kind !== "backup_failed") return;
     const detail = "error" in event ? stackOf(event.error) : JSON.stringify(fields);
+    if (this.#isOfDiskFault(detail)) return;
     if (this.expectedReport !== null && detail.includes(this.expectedReport)) return;
     this.#site.world.fail("exception", `${this.name} reports ${kind}: ${detail}`);
   }
@@ -217,15 +232,23 @@ export class Machine {
   #maySkip(reason: string): boolean {
     const { faults } = this.#site.plan;
     return reason.startsWith("Skipped") &&
-      (faults.includes("small-disk") || faults.includes("damaged-backup"));
+      ["small-disk", "full-disk", "damaged-backup"].some((name) => faults.includes(name));
+  }
+
+  #isOfDiskFault(message: string): boolean {
+    return message.includes(IO_ERROR) ||
+      (message.includes("No space left") && this.#site.plan.faults.includes("full-disk"));
   }
 
   #onExit(run: NodeRun, exit: Exit): void {
     this.run = null;
     this.drive.files.kill();
-    this.past.onExit(run, exit);
+    this.past.onExit(run, { exit, isDiskFull: this.drive.isFull });
     this.#note(exit.kind === "failed" ? `exits: ${exit.error}` : `has ${exit.kind}`);
     if (exit.kind !== "failed") return;
+    if (this.#isOfDiskFault(String(exit.error)) && !(exit.error instanceof CorruptLogError)) {
+      return this.#restartLater(run, exit.error);
+    }
     const { name } = exit.error as Error;
     this.isEnabled = false;
     this.hasFailed = true;
@@ -233,6 +256,17 @@ export class Machine {
     if (REFUSALS.includes(name) && this.#mayBeRefused(run)) return;
     const rule = name === "NotAMemberError" || name === "RunsTwiceError" ? "place" : "exception";
     this.#site.world.fail(rule, `${this.name} (${this.nodeId}) exits: ${stackOf(exit.error)}`);
+  }
+
+  /** Does what the service manager does after exit code 1. */
+  #restartLater({ process, node }: NodeRun, error: unknown): void {
+    const { world } = this.#site;
+    if (String(error).includes(IO_ERROR)) world.hit("a node exits for an I/O error");
+    else if (node !== null) world.fail("fullDisk", `${this.name} exits: ${stackOf(error)}`);
+    this.#restart = process;
+    world.queue.after(RESTART_MS, () => {
+      if (this.#restart === process && this.isEnabled) this.start();
+    });
   }
 
   #mayBeRefused({ process }: NodeRun): boolean {
@@ -247,6 +281,9 @@ export class Machine {
 
 /** The errors of a node that finds no place with its settings. */
 const REFUSALS = ["NotAMemberError", "JoinRefusedError", "ConfigError"];
+
+/** `RestartSec` of deploy/raftkv.service. */
+const RESTART_MS = 1_000;
 
 const PORT = 8_001;
 const CLOCK_ERROR_MS_MAX = 200;

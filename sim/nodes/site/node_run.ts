@@ -38,6 +38,10 @@ export class NodeRun {
   waitsFor: string | null = null;
   /** The peers that it has a link to. */
   readonly peers = new Set<string>();
+  /** The peers whose clocks it reports as different from its own. */
+  readonly skewedPeers = new Set<string>();
+  /** Whether it has reported damaged data, and no repair yet. */
+  lacksData = false;
   /** The time in which it was not paused and had a sound disk and processor. */
   healthyMs = 0;
   /** The number of snapshots that it has received. */
@@ -48,7 +52,7 @@ export class NodeRun {
   hasServedState = false;
   /** The last time at which it was seen running. */
   seenMs = 0;
-  /** Whether it was told to stop. */
+  /** Whether it was told to stop, or is about to exit for a failure. */
   isStopping = false;
   readonly #options: NodeRunOptions;
   readonly #start = new AbortController();

@@ -24,7 +24,7 @@ export class PastState {
 
   /** Whether the last process stopped cleanly with a state, so that the next one needs no quorum. */
   get isKept(): boolean {
-    return this.#isKept;
+    return this.#isKept && this.ledger?.wasDamaged !== true;
   }
 
   /** Notes the revision of the running process. */
@@ -36,12 +36,16 @@ export class PastState {
   }
 
   /** Takes over what a process has left. */
-  onExit(run: NodeRun, { kind }: Exit): void {
-    const isClean = kind === "stopped";
+  onExit(
+    run: NodeRun,
+    { exit, isDiskFull }: { readonly exit: Exit; readonly isDiskFull: boolean },
+  ): void {
+    const isClean = exit.kind === "stopped";
     const keptMs = isClean ? Infinity : run.healthyMs - LOST_MS_MAX;
     const last = this.#applied.findLast(({ healthyMs }) => healthyMs <= keptMs);
     this.#revision = Math.max(this.#revision, last?.revision ?? 0);
-    this.#isKept = isClean && run.hasServedState;
+    // A full disk may have refused the last entries, or their record.
+    this.#isKept = isClean && run.hasServedState && !isDiskFull;
     this.#applied = [];
   }
 }

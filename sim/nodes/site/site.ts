@@ -9,7 +9,6 @@ import { DiskLedger } from "../checks/disk_ledger.ts";
 import { ObservedNode } from "../checks/observed_node.ts";
 import type { Plan } from "../plan.ts";
 import type { Dice } from "../world/dice.ts";
-import { CAPACITY_BYTES } from "../world/drive.ts";
 import { Network } from "../world/network.ts";
 import type { Process } from "../world/process.ts";
 import type { World } from "../world/world.ts";
@@ -180,8 +179,8 @@ export class Site {
     this.network.extraMsMax = 0;
     for (const machine of this.machines) {
       machine.run?.process.pause(false);
-      machine.drive.extraMs = 0;
-      machine.drive.files.capacityBytes = CAPACITY_BYTES;
+      machine.drive.mend();
+      machine.clock.correct();
       machine.slowDown(1);
     }
   }

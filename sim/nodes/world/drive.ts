@@ -4,9 +4,15 @@ import { basename, dirname } from "node:path/posix";
 import type { Disk, FileReader, FileWriter } from "@raftkv/server/internal";
 import { type DiskWait, virtualVfs } from "@raftkv/sim/internal";
 import type { Directory, File, Vfs } from "@raftkv/storage";
-import { MemoryVfs } from "@raftkv/storage/memory";
+import { type DiskOperation, MemoryVfs } from "@raftkv/storage/memory";
 import type { Dice } from "./dice.ts";
 import type { Process } from "./process.ts";
+
+/** The message of an operation that a fault lets fail. */
+export const IO_ERROR = "Input/output error";
+
+/** The kind of an operation on a disk. */
+export type OperationKind = DiskOperation["kind"] | "read";
 
 /** A disk that outlives the processes of its machine. */
 export class Drive {
@@ -14,6 +20,10 @@ export class Drive {
   readonly files = new MemoryVfs();
   /** The time that each operation takes beyond the usual. While it is infinite, the disk hangs. */
   extraMs = 0;
+  /** Decides whether an operation fails with an I/O error; null while none does. */
+  fails: ((kind: OperationKind) => boolean) | null = null;
+  /** Called before each operation but a read. */
+  onChange: () => void = () => {};
   /** Called when a process has renamed a file outside its data directory. */
   onNamed: (path: string) => void = () => {};
   /** Called when it has removed such a file. */
@@ -27,6 +37,23 @@ export class Drive {
     this.#dice = dice;
     this.#syncMs = syncMs;
     this.files.capacityBytes = CAPACITY_BYTES;
+    this.files.beforeOperation = ({ kind }) => {
+      this.onChange();
+      this.#maybeFail(kind);
+    };
+  }
+
+  /** Whether it has so little space that a batch may not fit. */
+  get isFull(): boolean {
+    const { files } = this;
+    return files.capacityBytes < CAPACITY_BYTES && files.capacityBytes - files.usedBytes < 2 ** 20;
+  }
+
+  /** Ends its faults. Damaged files stay. */
+  mend(): void {
+    this.extraMs = 0;
+    this.fails = null;
+    this.files.capacityBytes = CAPACITY_BYTES;
   }
 
   /** Returns the disk as a process sees it. */
@@ -35,6 +62,7 @@ export class Drive {
       const usualMs = this.#dice.between(0.5, 1.5) * (kind === "sync" ? this.#syncMs : CACHED_MS);
       while (this.extraMs === Infinity) await process.wait(HANG_POLL_MS);
       await process.wait(usualMs + this.extraMs);
+      if (kind === "read") this.#maybeFail(kind);
     };
     return new MountedDisk({
       files: this.files,
@@ -71,6 +99,10 @@ export class Drive {
   /** Copies the files of a directory to another disk. */
   copyTo(other: Drive, directory: string): void {
     other.write(directory, this.read(directory));
+  }
+
+  #maybeFail(kind: OperationKind): void {
+    if (this.fails?.(kind)) throw new Error(IO_ERROR);
   }
 }
 

@@ -1,7 +1,6 @@
 // The host on which a real node runs in virtual time.
 
 import { type Clock, type Host, PortTakenError, Scheduler } from "@raftkv/server/internal";
-import { WALL_AT_START_MS } from "@raftkv/sim/internal";
 import { peerSocketOf } from "@raftkv/transport";
 import type { Dice } from "./dice.ts";
 import type { Drive } from "./drive.ts";
@@ -15,8 +14,7 @@ export interface Hardware {
   readonly network: Network;
   readonly drive: Drive;
   readonly dice: Dice;
-  /** The error of its system clock. */
-  readonly aheadMs: number;
+  readonly clock: Clock;
   /** The memory of the machine; 1 GiB if not given. */
   readonly memoryBytes?: number;
 }
@@ -24,9 +22,8 @@ export interface Hardware {
 /** Returns the host of a process. */
 export function virtualHost(
   process: Process,
-  { network, drive, dice, aheadMs, memoryBytes = GIB }: Hardware,
+  { network, drive, dice, clock, memoryBytes = GIB }: Hardware,
 ): Host {
-  const clock = clockOf(process, aheadMs);
   return {
     clock,
     scheduler: new Scheduler({
@@ -47,22 +44,6 @@ export function virtualHost(
 }
 
 const GIB = 2 ** 30;
-
-/** No timer of the runtime rings sooner. */
-const TIMER_MS_MIN = 1;
-
-function clockOf(process: Process, aheadMs: number): Clock {
-  const startMs = process.nowMs();
-  return {
-    nowMs: () => process.nowMs() - startMs,
-    dateMs: () => Math.floor(WALL_AT_START_MS + aheadMs + process.nowMs()),
-    originMs: WALL_AT_START_MS + aheadMs + startMs,
-    setTimer: (delayMs, ring) => ({
-      cancel: process.after(Math.max(TIMER_MS_MIN, delayMs), ring),
-      keepAlive: () => {},
-    }),
-  };
-}
 
 function networkOf(process: Process, network: Network): Host["network"] {
   return {

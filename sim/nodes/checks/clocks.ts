@@ -1,0 +1,86 @@
+// "Clocks" in docs/guarantees.md. It runs in a calm, where the time of each expiry is known.
+
+import { STATE_VERSIONS } from "@raftkv/core/kv";
+import { openKv } from "@raftkv/denokv";
+import { connectOptionsOf } from "../clients/native_client.ts";
+import type { Job, Procedure } from "../operator/operator.ts";
+import { shutDown } from "../operator/repair.ts";
+import type { Machine } from "../site/machine.ts";
+
+const HOUR_MS = 3_600_000;
+
+/** The lives of a key that must expire during the check, and of one that must not. */
+const LIVES_MS = { short: 2_000, long: HOUR_MS };
+
+/** The time in which the members compare their clocks, and the leader deletes what is due. */
+const REACTION_MS = 2_500;
+
+/** The check. */
+export const CLOCK_JUMP: Procedure = {
+  name: "clock-jump",
+  what: "at the end, the clocks of the leader or of all jump by hours while keys wait to expire",
+  share: 0.12,
+  async run(job) {
+    const { site, operator, dice } = job;
+    const { world } = site;
+    const members = [...site.members];
+    await job.until("a leader", () => site.leader !== undefined);
+    if (site.leader!.run!.node!.service.clusterVersion < STATE_VERSIONS.deadlines) return;
+    await world.sleep(REACTION_MS);
+    using denoKv = await openKv(
+      connectOptionsOf(operator.programFor(members.map(({ url }) => url))),
+    );
+    for (const [key, ms] of Object.entries(LIVES_MS)) {
+      await job.retry(
+        "a write",
+        () => operator.command((kv) => kv.put(key, 1, { ttl: ms / 1_000 })),
+      );
+      await job.retry("a write", () => denoKv.set([key], 1, { expireIn: ms }));
+    }
+    const wrong = dice.chance(0.25) ? members : [site.leader ?? members[0]!];
+    await jump(job, wrong);
+    await world.sleep(LIVES_MS.short + REACTION_MS);
+    for (const key of Object.keys(LIVES_MS)) {
+      const check = (kind: string, isThere: boolean) => {
+        if (isThere === (key === "long")) return;
+        world.fail("clocks", `A key with a ${key} ${kind} ${isThere ? "stays" : "has expired"}`);
+      };
+      check("ttl", await job.retry("a read", () => operator.curl(members[0]!).get(key)) !== null);
+      if (2 * wrong.length >= members.length) continue;
+      check("expireIn", (await job.retry("a read", () => denoKv.get([key]))).value !== null);
+    }
+    await checkReports(job, wrong);
+    site.endFaults();
+    await checkReports(job, []);
+    world.hit("keys expire in time under wrong clocks");
+  },
+};
+
+/** Sets clocks to one wrong date. A node may then start with that date, and lead. */
+async function jump(job: Job, machines: readonly Machine[]): Promise<void> {
+  const { operator, dice } = job;
+  const aheadMs = dice.pick([1, -1])! * dice.logUniform(2, 1_000) * HOUR_MS;
+  job.note(`${machines.map(({ name }) => name)} are ${aheadMs} ms ahead`);
+  for (const { clock } of machines) clock.aheadMs = aheadMs;
+  if (dice.chance(0.5)) return;
+  const machine = dice.pick(machines)!;
+  await shutDown(job, machine);
+  machine.start();
+  await job.ready(machine);
+  await operator.command((kv) => kv.moveLeader(machine.nodeId!));
+}
+
+/** Checks that each member reports just those members whose date differs from its own. */
+async function checkReports({ site }: Job, wrong: readonly Machine[]): Promise<void> {
+  const members = [...site.members];
+  const reportsRightly = (machine: Machine) =>
+    members.every((peer) =>
+      machine.run?.skewedPeers.has(peer.nodeId!) ===
+        (wrong.includes(machine) !== wrong.includes(peer))
+    );
+  if (await site.world.until(() => members.every(reportsRightly), REACTION_MS)) return;
+  const reports = members.map(({ nodeId, run }) =>
+    `${nodeId} reports ${[...run?.skewedPeers ?? []]}`
+  );
+  site.world.fail("clocks", [`Wrong: ${wrong.map(({ nodeId }) => nodeId)}`, ...reports].join("\n"));
+}

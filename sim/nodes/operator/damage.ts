@@ -1,0 +1,126 @@
+// Damages the data directory of a member, and follows "Damage" in the manual.
+
+import { StoredFiles } from "@raftkv/sim";
+import { DATA, type Machine } from "../site/machine.ts";
+import type { Dice } from "../world/dice.ts";
+import type { Job, Procedure } from "./operator.ts";
+import { startEmpty, untilVoter } from "./repair.ts";
+
+/** The procedure of a storm. */
+export const DAMAGED_DISK: Procedure = {
+  name: "damaged-disk",
+  what: "a member's log, snapshots or records are damaged while it is off",
+  share: 0.35,
+  async run(job) {
+    const machine = job.take("lose");
+    if (!machine?.past.ledger) return;
+    machine.cutPower();
+    expectDamage(machine);
+    const harm = job.dice.pick(HARMS)!;
+    job.note(`${machine.name}: ${harm.name} in ${harm(machine, job.dice)}`);
+    await startAndRepair(job, machine);
+  },
+};
+
+/** It needs an idle store: further writes would soon replace the snapshot. */
+export const ROTTEN_SNAPSHOT: Procedure = {
+  name: "rotten-snapshot",
+  what: "at the end, the snapshot of the running leader is damaged, and a new member needs it",
+  share: 0.08,
+  async run(job) {
+    const { site, operator, dice } = job;
+    await job.until("a leader", () => site.leader !== undefined);
+    const leader = site.leader!;
+    const machine = job.take("lose", [...site.members].filter((each) => each !== leader));
+    if (machine === undefined) return;
+    // After these the leader's log does not reach back to its start.
+    for (let count = 0; count < 3; count++) {
+      const value = "x".repeat(site.plan.snapshotLogBytes);
+      await job.retry("a write", () => operator.command((kv) => kv.put("filler", value)));
+      await job.retry("a snapshot", () => operator.curl(leader).request("POST", "/v1/snapshot"));
+    }
+    leader.past.ledger!.wasDamaged = true;
+    rewrite(leader, namesOn(leader, ".bin").at(-1)!, (bytes) => damaged(bytes, dice));
+    await startEmpty(job, machine);
+    await untilVoter(job, machine);
+    if (machine.run?.installs) site.world.hit("a member joins a leader whose snapshot is damaged");
+  },
+};
+
+/** Each returns the names of the files that it has damaged. */
+const HARMS = [flipBits, flipBits, blankSector, damageSnapshots, damageRecord, loseFile];
+
+const SECTOR_BYTES = 512;
+
+function expectDamage(machine: Machine): void {
+  machine.isDamaged = machine.past.ledger!.wasDamaged = true;
+  machine.expectedErrors = ["CorruptLogError", "LostLogError"];
+}
+
+/** Starts a damaged member, and waits for its repair. It is replaced if it exits with code 5 or 7. */
+async function startAndRepair(job: Job, machine: Machine): Promise<void> {
+  machine.start();
+  const isWhole = () => !!machine.run?.status?.leaderId && !machine.run.lacksData;
+  await job.until(`the repair of ${machine.name}`, () => machine.hasFailed || isWhole());
+  if (machine.hasFailed) {
+    await startEmpty(job, machine);
+    await untilVoter(job, machine);
+    job.site.world.hit("a damaged member is replaced");
+  } else await job.ready(machine);
+  machine.isDamaged = false;
+  machine.expectedErrors = [];
+}
+
+/** Spares the last batch of the log, whose damage looks like a torn write (storage/FORMAT.md). */
+function flipBits({ drive, past }: Machine, dice: Dice): string[] {
+  const files = new StoredFiles(drive.files, DATA);
+  const flip = () => files.flipBit(dice.random, past.ledger!.provenBytes);
+  return Array.from({ length: dice.pick([1, 1, 4])! }, flip).flatMap((place) => place?.name ?? []);
+}
+
+function blankSector(machine: Machine, dice: Dice): string[] {
+  const name = dice.pick(namesOn(machine, ".log"))!;
+  const sectors = Math.floor((machine.past.ledger!.provenBytes.get(name) ?? 0) / SECTOR_BYTES);
+  if (sectors === 0) return [];
+  const start = Math.floor(dice.between(0, sectors)) * SECTOR_BYTES;
+  rewrite(machine, name, (bytes) => bytes.fill(0, start, start + SECTOR_BYTES));
+  return [name];
+}
+
+function damageSnapshots(machine: Machine, dice: Dice): string[] {
+  const names = namesOn(machine, ".bin");
+  for (const name of names) rewrite(machine, name, (bytes) => damaged(bytes, dice));
+  return names;
+}
+
+function damageRecord(machine: Machine, dice: Dice): string[] {
+  const name = dice.pick(namesOn(machine, "").filter((each) => !/\.(log|bin)$/.test(each)))!;
+  rewrite(machine, name, (bytes) => damaged(bytes, dice));
+  return [name];
+}
+
+function loseFile(machine: Machine, dice: Dice): string[] {
+  const name = dice.pick(namesOn(machine, ""))!;
+  machine.drive.files.removeFile(DATA, name);
+  return [name];
+}
+
+/** Cuts the bytes short, or flips one bit. */
+function damaged(bytes: Uint8Array, dice: Dice): Uint8Array {
+  const at = Math.floor(dice.between(0, bytes.length));
+  if (dice.chance(0.3)) return bytes.subarray(0, at);
+  bytes[at]! ^= 1 << Math.floor(dice.between(0, 8));
+  return bytes;
+}
+
+function namesOn({ drive }: Machine, suffix: string): string[] {
+  return drive.files.fileNames(DATA).filter((name) => name.endsWith(suffix));
+}
+
+function rewrite(
+  { drive: { files } }: Machine,
+  name: string,
+  change: (bytes: Uint8Array) => Uint8Array,
+): void {
+  files.writeFile(DATA, { name, bytes: change(files.readFile(DATA, name)) });
+}
