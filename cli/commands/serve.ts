@@ -195,6 +195,7 @@ async function runNode(
     return;
   }
   if (await Promise.race([stopped, node.finished]) === "stop") await node.close();
+  await node.finished;
 }
 
 async function sourcesOf({ flags, context }: Invocation) {

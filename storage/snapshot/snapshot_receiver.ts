@@ -1,6 +1,7 @@
 // Receives a snapshot from the leader, chunk by chunk.
 
 import { StorageFullError } from "@raftkv/core";
+import { DecodeError } from "@raftkv/core/codec";
 import type { SnapshotChunk, SnapshotMeta } from "@raftkv/core/raft";
 import type { NodeIdentity } from "../identity.ts";
 import { SnapshotWriter } from "./snapshot_writer.ts";
@@ -12,6 +13,8 @@ export class SnapshotReceiver {
   readonly #directory: Directory;
   readonly #identity: NodeIdentity;
   #received: { readonly meta: SnapshotMeta; readonly writer: SnapshotWriter } | null = null;
+  /** The last snapshot that arrived whole, with other bytes than its digest names. */
+  #damaged: SnapshotMeta | null = null;
 
   /** Starts without a snapshot. */
   constructor(directory: Directory, identity: NodeIdentity) {
@@ -48,6 +51,8 @@ export class SnapshotReceiver {
 
   /**
    * Returns the file if it is complete and matches `meta`; otherwise deletes it and returns null.
+   *
+   * @throws {DecodeError} if it has arrived damaged twice in a row, so that its sender's file is damaged
    */
   async complete(meta: SnapshotMeta): Promise<SnapshotWriter | null> {
     const received = this.#received;
@@ -56,6 +61,7 @@ export class SnapshotReceiver {
       received.writer.sizeBytes === meta.sizeBytes;
     if (!isWhole || received.writer.finish().digest !== meta.digest) {
       await this.#discard();
+      if (isWhole) this.#onDamaged(meta);
       return null;
     }
     this.#received = null;
@@ -65,6 +71,13 @@ export class SnapshotReceiver {
   close(): void {
     this.#received?.writer.close();
     this.#received = null;
+  }
+
+  #onDamaged(meta: SnapshotMeta): void {
+    if (this.#damaged !== null && isSameSnapshot(this.#damaged, meta)) {
+      throw new DecodeError("Its digest does not match: Check the disk of its sender", 0);
+    }
+    this.#damaged = meta;
   }
 
   async #startOver(meta: SnapshotMeta): Promise<void> {

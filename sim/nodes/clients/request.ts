@@ -113,7 +113,8 @@ export async function attemptAnywhere<T>(
     const isExpected = EXPECTED.has(code) ||
       (code === "different_clusters" && (seesStray || user.seesUnknownStore?.() === true)) ||
       (code === "idempotency_key_reused" && site.hasLookalikeLogs) ||
-      (code === "storage_full" && site.plan.faults.includes("full-disk")) ||
+      (["storage_full", "quota_exceeded"].includes(code) &&
+        site.plan.faults.includes("full-disk")) ||
       (code === "quota_exceeded" && site.plan.faults.includes("quota"));
     if (!isExpected) world.fail("exception", `${user.name} ${what}: ${code}: ${message}`);
     return new Failure(error);

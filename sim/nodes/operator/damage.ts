@@ -4,7 +4,7 @@ import { StoredFiles } from "@raftkv/sim";
 import { DATA, type Machine } from "../site/machine.ts";
 import type { Dice } from "../world/dice.ts";
 import type { Job, Procedure } from "./operator.ts";
-import { startEmpty, untilVoter } from "./repair.ts";
+import { giveUp, startEmpty, untilVoter } from "./repair.ts";
 
 /** The procedure of a storm. */
 export const DAMAGED_DISK: Procedure = {
@@ -17,7 +17,13 @@ export const DAMAGED_DISK: Procedure = {
     machine.cutPower();
     expectDamage(machine);
     const harm = job.dice.pick(HARMS)!;
-    job.note(`${machine.name}: ${harm.name} in ${harm(machine, job.dice)}`);
+    const names = harm(machine, job.dice);
+    job.note(`${machine.name}: ${harm.name} in ${names}`);
+    if (names.includes("incarnation")) {
+      // Its peers know it by that file, and must take it for another directory now.
+      giveUp(job, machine);
+      machine.isStray = true;
+    }
     await startAndRepair(job, machine);
   },
 };
@@ -40,7 +46,8 @@ export const ROTTEN_SNAPSHOT: Procedure = {
       await job.retry("a snapshot", () => operator.curl(leader).request("POST", "/v1/snapshot"));
     }
     leader.past.ledger!.wasDamaged = true;
-    rewrite(leader, namesOn(leader, ".bin").at(-1)!, (bytes) => damaged(bytes, dice));
+    rewrite(leader, namesOn(leader, ".bin").at(-1)!, (bytes) => flipped(bytes, dice));
+    machine.expectedReport = "Check the disk of its sender";
     await startEmpty(job, machine);
     await untilVoter(job, machine);
     if (machine.run?.installs) site.world.hit("a member joins a leader whose snapshot is damaged");
@@ -57,7 +64,7 @@ function expectDamage(machine: Machine): void {
   machine.expectedErrors = ["CorruptLogError", "LostLogError"];
 }
 
-/** Starts a damaged member, and waits for its repair. It is replaced if it exits with code 5 or 7. */
+/** Starts a damaged member, and waits for its repair. It is replaced if it exits with code 5, 7 or 8. */
 async function startAndRepair(job: Job, machine: Machine): Promise<void> {
   machine.start();
   const isWhole = () => !!machine.run?.status?.leaderId && !machine.run.lacksData;
@@ -107,8 +114,11 @@ function loseFile(machine: Machine, dice: Dice): string[] {
 
 /** Cuts the bytes short, or flips one bit. */
 function damaged(bytes: Uint8Array, dice: Dice): Uint8Array {
+  return dice.chance(0.3) ? bytes.subarray(0, dice.between(0, bytes.length)) : flipped(bytes, dice);
+}
+
+function flipped(bytes: Uint8Array, dice: Dice): Uint8Array {
   const at = Math.floor(dice.between(0, bytes.length));
-  if (dice.chance(0.3)) return bytes.subarray(0, at);
   bytes[at]! ^= 1 << Math.floor(dice.between(0, 8));
   return bytes;
 }
