@@ -94,7 +94,8 @@ export interface Storage {
    * the last entry that the snapshot covers.
    *
    * @returns false if the digest does not match. The received bytes are then deleted.
-   * @throws {DecodeError} if the verifier refuses the bytes; they are deleted, and nothing else changes
+   * @throws {DecodeError} if the verifier refuses the bytes, or the store gives up on a snapshot that
+   *   keeps arriving damaged; they are deleted, and nothing else changes
    */
   installSnapshot(meta: SnapshotMeta, verifier?: StateRestorer): Promise<boolean>;
 

@@ -7,6 +7,7 @@ import { DENO_KV } from "./families/deno_kv.ts";
 import { ELECTIONS, ELECTIONS_EXCUSED } from "./families/elections.ts";
 import { ETCD } from "./families/etcd.ts";
 import { FAILING_DISKS, FAILING_DISKS_EXCUSED } from "./families/failing_disks.ts";
+import { HARDWARE } from "./families/hardware.ts";
 import { KV, KV_EXCUSED } from "./families/kv.ts";
 import { LIMITS } from "./families/limits.ts";
 import { LOCAL_STATE } from "./families/local_state.ts";
@@ -41,6 +42,7 @@ export const FAMILIES: Families = {
   proposals: { title: "Writes across a change of leader", mutants: PROPOSAL_BUGS, excused: [] },
   local_state: { title: "Answers from a node's own state", mutants: LOCAL_STATE, excused: [] },
   nodes: { title: "Whole nodes", mutants: NODES, excused: [] },
+  hardware: { title: "The disks and clocks of whole nodes", mutants: HARDWARE, excused: [] },
   conduct: {
     title: "Causeless elections, strangers, bounds",
     mutants: CONDUCT,

@@ -49,6 +49,22 @@ export type Killer =
     readonly why?: string;
   };
 
+/** The runs in which a bug is likely to show. */
+type Focus = Pick<Extract<Killer, { seeds: number }>, "only" | "plan" | "stormMsMax">;
+
+/** A bug that every fifth run shows outlives so many about once in a million searches. */
+const FOCUSED_SEEDS = 60;
+
+/** Returns a search in runs of whole nodes, one of which must break one of these rules. */
+export function nodeSeeds(rules: readonly string[], focus: Focus): Killer {
+  return { harness: "nodes", seeds: FOCUSED_SEEDS, rules, ...focus };
+}
+
+/** Returns such a search in the nodes of a program's machine. */
+export function machineSeeds(rules: readonly string[], focus: Focus): Killer {
+  return { harness: "machine", seeds: FOCUSED_SEEDS, rules, ...focus };
+}
+
 /** A bug to put in. */
 export interface Mutant extends Edit {
   /** Its row in tools/mutants/CHECKLIST.md; unique in its family with its letter. */

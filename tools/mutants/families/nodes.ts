@@ -1,11 +1,7 @@
 // Bugs around the replica: in links, healing, the start of a node and the client. Random seeds of whole
 // nodes must find them. Where two checks guard against one bug, the mutant removes both.
 
-import type { Killer, Mutant } from "../mutant.ts";
-
-const seeds = (...rules: string[]): Killer => ({ harness: "nodes", seeds: 200, rules });
-
-const machineSeeds = (...rules: string[]): Killer => ({ harness: "machine", seeds: 400, rules });
+import { machineSeeds, type Mutant, nodeSeeds } from "../mutant.ts";
 
 /** All of them. */
 export const NODES: readonly Mutant[] = [
@@ -15,7 +11,7 @@ export const NODES: readonly Mutant[] = [
     file: "server/membership/introductions.ts",
     anchor: "if (!mayAdmit(this.#options, sender)) return;",
     replacement: 'if (id !== "") return;',
-    killer: seeds("I38"),
+    killer: nodeSeeds(["I38"], { only: ["replace", "outage"], plan: ["3 nodes"] }),
   },
   {
     row: "own 201",
@@ -30,7 +26,10 @@ export const NODES: readonly Mutant[] = [
         replacement: "led[0]",
       },
     ],
-    killer: seeds("I45", "I59"),
+    killer: nodeSeeds(["I45", "I59"], {
+      only: ["lost-disk", "rolling-restart"],
+      plan: ["3 nodes", "healing", "latest version"],
+    }),
   },
   {
     row: "own 202",
@@ -43,7 +42,7 @@ export const NODES: readonly Mutant[] = [
       anchor: "if (run !== undefined) await checkReached(",
       replacement: "if (false) await checkReached(",
     }],
-    killer: seeds("I56"),
+    killer: nodeSeeds(["I56"], { only: ["clone", "outage", "stop"], plan: ["3 nodes", "healing"] }),
   },
   {
     row: "own 203",
@@ -56,7 +55,7 @@ export const NODES: readonly Mutant[] = [
       anchor: "lastApplied: options.lastApplied ?? null,",
       replacement: "lastApplied: null,",
     }],
-    killer: seeds("I57"),
+    killer: nodeSeeds(["I57"], { only: ["crash", "blackout"], plan: ["3 nodes"] }),
   },
   {
     row: "own 204",
@@ -64,7 +63,7 @@ export const NODES: readonly Mutant[] = [
     file: "client/http/attempt.ts",
     anchor: "fetchOnce === null ? resendingSender(send) : senderOn(fetchOnce)",
     replacement: "send",
-    killer: seeds("I21", "I23"),
+    killer: nodeSeeds(["I21", "I23"], { only: ["last-word"], plan: ["3 nodes"] }),
   },
   {
     row: "own 205",
@@ -72,7 +71,7 @@ export const NODES: readonly Mutant[] = [
     file: "transport/runs.ts",
     anchor: "this.#current !== null && this.#link.isUp",
     replacement: "false",
-    killer: seeds("I56", "I61"),
+    killer: nodeSeeds(["I56", "I61"], { only: ["clone"], plan: ["3 nodes"] }),
   },
   {
     row: "own 206",
@@ -80,7 +79,10 @@ export const NODES: readonly Mutant[] = [
     file: "server/node/create_replica.ts",
     anchor: "protocolVersionWith(peer) >= VERSIONS.proposalIds.peer",
     replacement: "protocolVersionWith(peer) < 0",
-    killer: seeds("I58"),
+    killer: nodeSeeds(["I58"], {
+      only: ["crash", "move-leader"],
+      plan: ["3 nodes", "latest version"],
+    }),
   },
   {
     row: "own 207",
@@ -88,7 +90,11 @@ export const NODES: readonly Mutant[] = [
     file: "core/replica/learner_quota.ts",
     anchor: "if (!configuration.learners.includes(id)) return false;",
     replacement: "return false;",
-    killer: seeds("I54"),
+    killer: nodeSeeds(["I54"], {
+      only: ["quota"],
+      plan: ["3 nodes", "latest version"],
+      stormMsMax: 6_000,
+    }),
   },
   {
     row: "own 208",
@@ -96,7 +102,11 @@ export const NODES: readonly Mutant[] = [
     file: "core/replica/second_store_guard.ts",
     anchor: "if (!isOnPurpose && provesLoss(peer, roster)) {",
     replacement: "if (false) {",
-    killer: seeds("I55"),
+    killer: nodeSeeds(["I55"], {
+      only: ["recover"],
+      plan: ["3 nodes", "heal off"],
+      stormMsMax: 1_000,
+    }),
   },
   {
     row: "own 209",
@@ -104,7 +114,10 @@ export const NODES: readonly Mutant[] = [
     file: "core/replica/forwarding_queue.ts",
     anchor: "of this.#forwarded.onTermApplied(term)) this.retry(this.#take(request));",
     replacement: "of this.#forwarded.onTermApplied(term)) void request;",
-    killer: seeds("I58"),
+    killer: nodeSeeds(["I58"], {
+      only: ["crash", "partition", "move-leader"],
+      plan: ["3 nodes", "latest version"],
+    }),
   },
   {
     row: "own 210",
@@ -112,7 +125,7 @@ export const NODES: readonly Mutant[] = [
     file: "server/node/start_node.ts",
     anchor: "isMoved || known.length > 1",
     replacement: "isMoved",
-    killer: seeds("I56"),
+    killer: nodeSeeds(["I56"], { only: ["clone"], plan: ["3 nodes"] }),
   },
   {
     row: "own 211",
@@ -120,7 +133,7 @@ export const NODES: readonly Mutant[] = [
     file: "server/service/watches/revision_feed.ts",
     anchor: "    watch.session.onWoken(watch);\n",
     replacement: "",
-    killer: seeds("I27"),
+    killer: nodeSeeds(["I27"], { only: [], plan: ["3 nodes", "latest version"] }),
   },
   {
     row: "own 230",
@@ -128,7 +141,7 @@ export const NODES: readonly Mutant[] = [
     file: "core/kv/apply/compaction.ts",
     anchor: "if (written?.modRevision !== revision)",
     replacement: "if (written === ended)",
-    killer: seeds("I27"),
+    killer: nodeSeeds(["I27"], { only: [], plan: ["1 nodes", "short history", "latest version"] }),
   },
   {
     row: "own 231",
@@ -137,7 +150,7 @@ export const NODES: readonly Mutant[] = [
     anchor: "for (const record of page) this.#addPut(record);",
     replacement:
       "for (const record of page) if (record.modRevision > this.#compactRevision) this.#addPut(record);",
-    killer: seeds("I27"),
+    killer: nodeSeeds(["I27"], { only: [], plan: ["1 nodes", "short history", "latest version"] }),
   },
   {
     row: "own 232",
@@ -145,7 +158,7 @@ export const NODES: readonly Mutant[] = [
     file: "core/kv/apply/store_commands.ts",
     anchor: "  if (isDue) compact(state, compactRevision);",
     replacement: "  if (isDue) compactTo(state, compactRevision);",
-    killer: seeds("I27"),
+    killer: nodeSeeds(["I27"], { only: [], plan: ["1 nodes", "short history", "latest version"] }),
   },
   {
     row: "own 212",
@@ -153,7 +166,7 @@ export const NODES: readonly Mutant[] = [
     file: "client/bulk/plan_rollback.ts",
     anchor: "includeLeased !== true ?",
     replacement: "includeLeased === true ?",
-    killer: seeds("I62"),
+    killer: nodeSeeds(["I62"], { only: ["rollback"], plan: ["1 nodes"] }),
   },
   {
     row: "own 213",
@@ -161,7 +174,7 @@ export const NODES: readonly Mutant[] = [
     file: "cli/commands/import/importer.ts",
     anchor: "{ before, pair, error: signal.reason }",
     replacement: "{ before: before + 1, pair, error: signal.reason }",
-    killer: seeds("I63"),
+    killer: nodeSeeds(["I63"], { only: ["import"], plan: ["1 nodes"] }),
   },
   {
     row: "own 214",
@@ -169,7 +182,10 @@ export const NODES: readonly Mutant[] = [
     file: "server/backups/directory.ts",
     anchor: "namesStore(backup, this.#options.machine.storeId)",
     replacement: "backup.storeId !== null",
-    killer: seeds("I64", "I59"),
+    killer: nodeSeeds(["I64", "I59"], {
+      only: ["total-loss"],
+      plan: ["1 nodes", "scheduled backups", "latest version"],
+    }),
   },
   {
     row: "own 215",
@@ -177,7 +193,10 @@ export const NODES: readonly Mutant[] = [
     file: "server/backups/directory.ts",
     anchor: "if (path === this.#verified) return true;",
     replacement: 'if (path !== "") return true;',
-    killer: seeds("I64"),
+    killer: nodeSeeds(["I64"], {
+      only: ["damaged-backup"],
+      plan: ["1 nodes", "scheduled backups", "latest version"],
+    }),
   },
   {
     row: "own 216",
@@ -185,7 +204,7 @@ export const NODES: readonly Mutant[] = [
     file: "server/node/replica_loop.ts",
     anchor: "      if (instant.monotonicMs >= this.#checkDueMs) this.#checkStore();\n",
     replacement: "",
-    killer: seeds("I65"),
+    killer: nodeSeeds(["I65"], { only: ["deleted-data"], plan: ["3 nodes"] }),
   },
   {
     row: "own 217",
@@ -193,7 +212,11 @@ export const NODES: readonly Mutant[] = [
     file: "server/node/own_quota.ts",
     anchor: "quotaKeeping(this.#machine.memory, this.fittingBytes)",
     replacement: "quotaKeeping(this.#machine.memory, this.fittingBytes) / 2",
-    killer: seeds("I54"),
+    killer: nodeSeeds(["I54"], {
+      only: ["smaller-hosts"],
+      plan: ["1 nodes", "latest version"],
+      stormMsMax: 1_000,
+    }),
   },
   {
     row: "own 218",
@@ -201,7 +224,10 @@ export const NODES: readonly Mutant[] = [
     file: "core/replica/member_reports.ts",
     anchor: "Math.min(this.#reporting.machine?.versionMax ?? 0, ...versions)",
     replacement: "Math.max(...versions)",
-    killer: machineSeeds("I61", "I66"),
+    killer: machineSeeds(["I61", "I66"], {
+      only: ["upgrade"],
+      plan: ["3 nodes", "latest version"],
+    }),
   },
   {
     row: "own 219",
@@ -209,7 +235,7 @@ export const NODES: readonly Mutant[] = [
     file: "server/node/running_node.ts",
     anchor: "await this.service.saveAtStop();",
     replacement: "await Promise.resolve();",
-    killer: machineSeeds("I67"),
+    killer: machineSeeds(["I67"], { only: ["stop"], plan: ["1 nodes"] }),
   },
   {
     row: "own 220",
@@ -217,7 +243,10 @@ export const NODES: readonly Mutant[] = [
     file: "core/machine/tagged_json.ts",
     anchor: "return this.#tag(tag, container.finish());",
     replacement: 'return "{}";',
-    killer: machineSeeds("I20", "I22", "I24", "I45", "I61"),
+    killer: machineSeeds(["I20", "I22", "I24", "I45", "I61"], {
+      only: ["upgrade", "rolling-restart"],
+      plan: ["1 nodes", "latest version"],
+    }),
   },
   {
     row: "own 221",
@@ -232,7 +261,10 @@ export const NODES: readonly Mutant[] = [
         replacement: "{ index, timeMs, version: entry.version });",
       },
     ],
-    killer: machineSeeds("I61", "I66"),
+    killer: machineSeeds(["I61", "I66"], {
+      only: ["upgrade", "slow-network", "slow-disk"],
+      plan: ["3 nodes", "latest version"],
+    }),
   },
   {
     row: "own 222",
@@ -240,7 +272,10 @@ export const NODES: readonly Mutant[] = [
     file: "server/machine/program_machine.ts",
     anchor: "if (mistake !== null) {",
     replacement: "if (false) {",
-    killer: machineSeeds("I20", "I45", "I61"),
+    killer: machineSeeds(["I20", "I45", "I61"], {
+      only: ["lost-state", "stop"],
+      plan: ["1 nodes"],
+    }),
   },
   {
     row: "own 240",
@@ -253,7 +288,7 @@ export const NODES: readonly Mutant[] = [
       anchor: 'isOutdated(list, own) ? "unknown" : "removed"',
       replacement: '"removed"',
     }],
-    killer: seeds("I56"),
+    killer: nodeSeeds(["I56"], { only: ["lost-founder"], plan: ["3 nodes", "grown from one"] }),
   },
   {
     row: "own 241",
@@ -261,7 +296,7 @@ export const NODES: readonly Mutant[] = [
     file: "core/identity/member_list.ts",
     anchor: "voters.size === 1 && voters.has(self.id)",
     replacement: "voters.size < 0",
-    killer: seeds("I68"),
+    killer: nodeSeeds(["I68"], { only: ["lost-founder"], plan: ["3 nodes", "grown from one"] }),
   },
   {
     row: "own 242",
@@ -269,7 +304,10 @@ export const NODES: readonly Mutant[] = [
     file: "client/http/response_source.ts",
     anchor: 'storeId: headers.get("RaftKV-Store"),',
     replacement: "storeId: null,",
-    killer: seeds("I61", "I69"),
+    killer: nodeSeeds(["I61", "I69"], {
+      only: ["lost-founder"],
+      plan: ["3 nodes", "grown from one", "latest version"],
+    }),
   },
   {
     row: "own 243",
@@ -278,7 +316,11 @@ export const NODES: readonly Mutant[] = [
     file: "core/identity/backups.ts",
     anchor: "existsSinceMs(store) <= runningSinceMs",
     replacement: "true",
-    killer: seeds("I70"),
+    killer: nodeSeeds(["I70"], {
+      only: ["forgotten-volumes"],
+      plan: ["1 nodes", "scheduled backups", "latest version"],
+      stormMsMax: 6_000,
+    }),
   },
   {
     row: "own 244",
@@ -286,7 +328,11 @@ export const NODES: readonly Mutant[] = [
     file: "core/raft/snapshot_transfer.ts",
     anchor: 'compareHistories(committed, meta) !== "other"',
     replacement: 'compareHistories(meta, meta) !== "other"',
-    killer: seeds("I72"),
+    killer: nodeSeeds(["I72"], {
+      only: ["old-disk"],
+      plan: ["3 nodes", "latest version"],
+      stormMsMax: 1_000,
+    }),
   },
   {
     row: "own 245",
@@ -294,6 +340,6 @@ export const NODES: readonly Mutant[] = [
     file: "server/membership/advertised_url.ts",
     anchor: "const isTaken = members.some((member) => member.url === url);",
     replacement: "const isTaken = members.length === 0;",
-    killer: seeds("I59", "I61"),
+    killer: nodeSeeds(["I59", "I61"], { only: ["swap"], plan: ["3 nodes"] }),
   },
 ];
