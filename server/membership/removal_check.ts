@@ -63,6 +63,8 @@ export class RemovalCheck {
   readonly #asking = new Set<string>();
   /** The URLs whose last list was of another store. */
   readonly #reported = new Set<string>();
+  /** The peers that had no link in the last round. */
+  #unlinked: readonly Member[] = [];
   #roundsWithoutLeader = 0;
 
   constructor(options: RemovalCheckOptions) {
@@ -117,7 +119,10 @@ export class RemovalCheck {
     if (this.#isSearching) return [...peers.map(({ url }) => url), ...urls];
     // The guard of an empty node asks already, and fences its directory.
     if (configurationIndex === 0) return [];
-    return peers.filter(({ id }) => !transport.isUp(id)).map(({ url }) => url);
+    // A new link proves nothing either: a member admits a removed one whose log has a later term.
+    const before = this.#unlinked;
+    this.#unlinked = peers.filter(({ id }) => !transport.isUp(id));
+    return [...before, ...this.#unlinked].map(({ url }) => url);
   }
 
   #ask(url: string, onList: (list: MemberList) => void): void {

@@ -342,4 +342,16 @@ export const NODES: readonly Mutant[] = [
     replacement: "const isTaken = members.length === 0;",
     killer: nodeSeeds(["I59", "I61"], { only: ["swap"], plan: ["3 nodes"] }),
   },
+  {
+    row: "own 337",
+    bug: "a removed member stops asking a member that has admitted it",
+    file: "server/membership/removal_check.ts",
+    anchor: "[...before, ...this.#unlinked]",
+    replacement: "this.#unlinked",
+    killer: {
+      harness: "test",
+      file: "sim/nodes/removed_member_test.ts",
+      name: "a removed member exits",
+    },
+  },
 ];

@@ -1,0 +1,38 @@
+// A removed member that has elected a leader together with a clone.
+
+import { assert } from "@std/assert";
+import { SERVING_MS_MAX } from "../../../sim/nodes/checks/serving.ts";
+import { remove, shutDown } from "../../../sim/nodes/operator/repair.ts";
+import type { Machine } from "../../../sim/nodes/site/machine.ts";
+import { withThreeNodes } from "./three_nodes.ts";
+
+/** The node asks for the members at its start and every two seconds. */
+const BETWEEN_REQUESTS_MS = 6_300;
+
+Deno.test("a removed member exits, although a member links with it before it has asked", () =>
+  withThreeNodes((site, storm) =>
+    storm.finish("clone", async (job) => {
+      const { world, network } = site;
+      const [original, member, removed] = [...site.members] as [Machine, Machine, Machine];
+      const clone = site.addMachine();
+      clone.flags = original.flags;
+      clone.mount(original.copyVolume());
+      await shutDown(job, removed);
+      await remove(job, removed.nodeId!);
+      site.store.isBreached = true;
+      removed.expectedErrors = ["NotAMemberError"];
+      const cut = ({ address: one }: Machine, { address: other }: Machine) =>
+        network.cuts.add((...ends) => ends.includes(one) && ends.includes(other));
+      cut(clone, original);
+      cut(clone, member);
+      cut(removed, original);
+      clone.start();
+      removed.start();
+      const { process } = removed.run!;
+      process.mayDial = (to) => to !== member.address;
+      await world.sleep(BETWEEN_REQUESTS_MS);
+      process.mayDial = () => true;
+      assert(await world.until(() => member.run!.peers.has(removed.nodeId!), SERVING_MS_MAX));
+      assert(await world.until(() => removed.hasFailed, SERVING_MS_MAX), site.describe());
+    })
+  ));
