@@ -28,20 +28,28 @@ function isConfiguration(entry: StoredEntry): entry is Entry {
  * Refuses damaged data if the node is the only member: it would wait for ever for a repair.
  *
  * @param members Those of the settings; they count if neither log nor snapshot names any.
+ * @param hasJoined Whether the node has joined a cluster, whose members its settings do not list.
  * @throws {CorruptLogError} if entries or the state are lost and there is no other member
  */
 export function checkRepairable(
   recovered: DurableState,
-  { directory, members }: { readonly directory: string; readonly members: readonly Member[] },
+  { directory, members, hasJoined = false }: {
+    readonly directory: string;
+    readonly members: readonly Member[];
+    readonly hasJoined?: boolean;
+  },
 ): void {
   const covered = recovered.snapshot?.last.index ?? 0;
   const corrupt = recovered.entries.find((entry) => isCorrupt(entry) && entry.index > covered);
   if (corrupt === undefined && !isStateLost(recovered)) return;
-  if ((recoveredMembers(recovered) ?? members).length > 1) return;
+  const logged = recoveredMembers(recovered);
+  if ((logged ?? members).length > 1 || (logged === null && hasJoined)) return;
   const what = corrupt === undefined
     ? "No sound snapshot reaches its log"
     : `Entry ${corrupt.index} of its log is damaged`;
-  const reason = `${what}, and there is no other member to repair it from: restore a backup`;
+  // The damage may have taken the entries that added other members.
+  const remedy = "restore a backup, or replace this member if others have joined it";
+  const reason = `${what}, and there is no other member to repair it from: ${remedy}`;
   throw new CorruptLogError({ file: directory, offsetBytes: null, reason });
 }
 

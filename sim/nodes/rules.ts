@@ -97,7 +97,7 @@ export const MARKS = [
   "a full disk has space again",
   "peers repair a damaged node",
   "a damaged member is replaced",
-  "a member joins a leader whose snapshot is damaged",
+  "a leader replaces its damaged snapshot",
   "keys expire in time under wrong clocks",
   "a node installs a snapshot",
   "a restarted node serves a stale read without a leader",

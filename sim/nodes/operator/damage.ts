@@ -4,7 +4,7 @@ import { StoredFiles } from "@raftkv/sim";
 import { DATA, type Machine } from "../site/machine.ts";
 import type { Dice } from "../world/dice.ts";
 import type { Job, Procedure } from "./operator.ts";
-import { giveUp, startEmpty, untilVoter } from "./repair.ts";
+import { giveUp, shutDown, startEmpty, untilVoter } from "./repair.ts";
 
 /** The procedure of a storm. */
 export const DAMAGED_DISK: Procedure = {
@@ -15,10 +15,12 @@ export const DAMAGED_DISK: Procedure = {
     const machine = job.take("lose");
     if (!machine?.past.ledger) return;
     machine.cutPower();
-    expectDamage(machine);
+    machine.isDamaged = machine.past.ledger.wasDamaged = true;
     const harm = job.dice.pick(HARMS)!;
     const names = harm(machine, job.dice);
     job.note(`${machine.name}: ${harm.name} in ${names}`);
+    const isRepairable = (harm === damageSnapshots && knowsPeers(machine)) || names.length === 0;
+    if (!isRepairable) machine.expectedErrors = ["CorruptLogError", "LostLogError"];
     if (names.includes("incarnation")) {
       // Its peers know it by that file, and must take it for another directory now.
       giveUp(job, machine);
@@ -31,7 +33,7 @@ export const DAMAGED_DISK: Procedure = {
 /** It needs an idle store: further writes would soon replace the snapshot. */
 export const ROTTEN_SNAPSHOT: Procedure = {
   name: "rotten-snapshot",
-  what: "at the end, the snapshot of the running leader is damaged, and a new member needs it",
+  what: "at the end, the snapshot of the running leader is damaged, and a member needs it",
   share: 0.08,
   async run(job) {
     const { site, operator, dice } = job;
@@ -39,7 +41,8 @@ export const ROTTEN_SNAPSHOT: Procedure = {
     const leader = site.leader!;
     const machine = job.take("lose", [...site.members].filter((each) => each !== leader));
     if (machine === undefined) return;
-    // After these the leader's log does not reach back to its start.
+    await shutDown(job, machine);
+    // After these the leader's log does not reach back to that member's.
     for (let count = 0; count < 3; count++) {
       const value = "x".repeat(site.plan.snapshotLogBytes);
       await job.retry("a write", () => operator.command((kv) => kv.put("filler", value)));
@@ -48,20 +51,28 @@ export const ROTTEN_SNAPSHOT: Procedure = {
     leader.past.ledger!.wasDamaged = true;
     rewrite(leader, namesOn(leader, ".bin").at(-1)!, (bytes) => flipped(bytes, dice));
     machine.expectedReport = "Check the disk of its sender";
-    await startEmpty(job, machine);
-    await untilVoter(job, machine);
-    if (machine.run?.installs) site.world.hit("a member joins a leader whose snapshot is damaged");
+    machine.start();
+    await job.ready(machine);
+    if (machine.run?.installs) site.world.hit("a leader replaces its damaged snapshot");
   },
 };
 
 /** Each returns the names of the files that it has damaged. */
-const HARMS = [flipBits, flipBits, blankSector, damageSnapshots, damageRecord, loseFile];
+const HARMS = [
+  flipBits,
+  flipBits,
+  blankSector,
+  damageSnapshots,
+  damageSnapshots,
+  damageRecord,
+  loseFile,
+];
 
 const SECTOR_BYTES = 512;
 
-function expectDamage(machine: Machine): void {
-  machine.isDamaged = machine.past.ledger!.wasDamaged = true;
-  machine.expectedErrors = ["CorruptLogError", "LostLogError"];
+/** Whether a node finds other members without its log. The first node of a grown cluster does not. */
+function knowsPeers(machine: Machine): boolean {
+  return machine.flags["cluster"]?.includes(",") || namesOn(machine, "joining").length > 0;
 }
 
 /** Starts a damaged member, and waits for its repair. It is replaced if it exits with code 5, 7 or 8. */

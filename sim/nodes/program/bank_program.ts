@@ -75,7 +75,8 @@ export class BankProgram implements Application {
     this.#checkNoReplay(host, machine.revision);
     this.#processes.set(run, { run, release, bank, machine, node });
     const onStopped = () => {
-      if (!hasLostState) this.#stoppedAt.set(past, machine.revision);
+      const couldSave = !hasLostState && !run.hasDiskFailed && !host.drive.isFull;
+      if (couldSave) this.#stoppedAt.set(past, machine.revision);
     };
     node.node.finished.then(onStopped, () => {});
     return node.node;
@@ -140,7 +141,7 @@ export class BankProgram implements Application {
 
   #checkNoReplay({ name, past }: Machine, revision: number): void {
     const stoppedAt = this.#stoppedAt.get(past) ?? 0;
-    if (revision >= stoppedAt) return;
+    if (revision >= stoppedAt || past.ledger?.wasDamaged) return;
     const what = `starts from revision ${revision}, after a clean stop at ${stoppedAt}`;
     this.#world.fail("noReplay", `${name} ${what}`);
   }

@@ -224,7 +224,10 @@ export class Machine {
     }
     if (kind !== "internal_error" && kind !== "backup_failed") return;
     const detail = "error" in event ? stackOf(event.error) : JSON.stringify(fields);
-    if (this.#isOfDiskFault(detail)) return;
+    if (this.#isOfDiskFault(detail)) {
+      run.hasDiskFailed = true;
+      return;
+    }
     if (this.expectedReport !== null && detail.includes(this.expectedReport)) return;
     this.#site.world.fail("exception", `${this.name} reports ${kind}: ${detail}`);
   }

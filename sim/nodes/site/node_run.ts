@@ -42,6 +42,8 @@ export class NodeRun {
   readonly skewedPeers = new Set<string>();
   /** Whether it has reported damaged data, and no repair yet. */
   lacksData = false;
+  /** Whether it has reported a failure of its disk. */
+  hasDiskFailed = false;
   /** The time in which it was not paused and had a sound disk and processor. */
   healthyMs = 0;
   /** The number of snapshots that it has received. */

@@ -2,44 +2,35 @@
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { ROTTEN_SNAPSHOT } from "../../../sim/nodes/operator/damage.ts";
-import { planOf } from "../../../sim/nodes/run.ts";
-import type { Machine } from "../../../sim/nodes/site/machine.ts";
-import { Site } from "../../../sim/nodes/site/site.ts";
-import { Storm } from "../../../sim/nodes/storm.ts";
+import { DATA, type Machine } from "../../../sim/nodes/site/machine.ts";
+import type { Site } from "../../../sim/nodes/site/site.ts";
 import { IO_ERROR } from "../../../sim/nodes/world/drive.ts";
-import { World } from "../../../sim/nodes/world/world.ts";
+import { withThreeNodes } from "./three_nodes.ts";
 
-const SETTLE_MS = 3_000;
-
-async function withThreeNodes(script: (site: Site, storm: Storm) => Promise<void>): Promise<void> {
-  const world = new World(1);
-  const plan = { ...planOf(1), founders: 3, joiners: 0, heals: true, versionMax: null };
-  const site = new Site(world, { ...plan, hasBackups: false, faults: [] });
-  const storm = new Storm(site, []);
-  await world.run(async () => {
-    await storm.setUp();
-    await world.until(() => site.isSetUp);
-    await world.sleep(SETTLE_MS);
-    await script(site, storm);
-  });
-  assertEquals(world.violation, null);
-}
+const STOP_MS_MAX = 3_000;
 
 /** Stops a node whose syncs fail, and returns how it has ended. */
-function stopOnFailingDisk({ world }: Site, machine: Machine): Promise<string> {
+function stopOnFailingDisk(
+  { world }: Site,
+  machine: Machine,
+  { soundSyncs = 0 } = {},
+): Promise<string> {
   const { finished } = machine.run!.node!;
-  machine.drive.fails = (kind) => kind === "sync";
+  machine.drive.fails = (kind) => kind === "sync" && --soundSyncs < 0;
   void machine.stop();
   return Promise.race([
     finished.then(() => "It has stopped cleanly", String),
-    world.sleep(SETTLE_MS).then(() => "It still runs"),
+    world.sleep(STOP_MS_MAX).then(() => "It still runs"),
   ]);
 }
 
-Deno.test("a leader whose disk fails while it hands over ends with that error", () =>
-  withThreeNodes(async (site) => {
-    assertStringIncludes(await stopOnFailingDisk(site, site.leader!), IO_ERROR);
-  }));
+Deno.test("a leader whose disk fails while it hands over ends with that error", async () => {
+  for (const soundSyncs of [0, 1]) {
+    await withThreeNodes(async (site) => {
+      assertStringIncludes(await stopOnFailingDisk(site, site.leader!, { soundSyncs }), IO_ERROR);
+    });
+  }
+});
 
 Deno.test("a follower that cannot record its state at its stop ends with that error", () =>
   withThreeNodes(async (site) => {
@@ -47,8 +38,29 @@ Deno.test("a follower that cannot record its state at its stop ends with that er
     assertStringIncludes(await stopOnFailingDisk(site, follower), IO_ERROR);
   }));
 
-Deno.test("a new member catches up with an idle leader whose snapshot is damaged", () =>
+Deno.test("a member catches up with an idle leader whose snapshot is damaged", () =>
   withThreeNodes(async ({ world }, storm) => {
     await storm.finish(ROTTEN_SNAPSHOT.name, ROTTEN_SNAPSHOT.run);
-    assert(world.marks.count("a member joins a leader whose snapshot is damaged") > 0);
+    assert(world.marks.count("a leader replaces its damaged snapshot") > 0);
   }));
+
+Deno.test("a member that has joined gets a snapshot, although damage took its list of members", () =>
+  withThreeNodes(({ members }, storm) =>
+    storm.finish("damage", async (job) => {
+      const joiner = [...members].at(-1)!;
+      const curl = job.operator.curl(joiner);
+      for (let count = 0; count < 4; count++) {
+        await curl.put("filler", "x".repeat(20_000));
+        await curl.request("POST", "/v1/snapshot");
+      }
+      await joiner.stop();
+      const { files } = joiner.drive;
+      for (const name of files.fileNames(DATA).filter((each) => each.endsWith(".bin"))) {
+        files.writeFile(DATA, { name, bytes: files.readFile(DATA, name).slice(0, -1) });
+      }
+      joiner.past.ledger!.wasDamaged = true;
+      joiner.start();
+      await job.ready(joiner);
+      assertEquals(joiner.run!.installs, 1);
+    })
+  ));

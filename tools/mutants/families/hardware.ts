@@ -67,7 +67,7 @@ export const HARDWARE: readonly Mutant[] = [
     file: "storage/open_store.ts",
     anchor: "await findSnapshots(directory, { names, meter });",
     replacement: "await findSnapshots(directory, { names: [], meter });",
-    killer: nodeSeeds(["I35"], { only: ["crash"], plan: ["3 nodes"] }),
+    killer: nodeSeeds(["I35", "I61"], { only: ["crash"], plan: ["3 nodes"] }),
   },
   {
     row: "own 328",
@@ -115,11 +115,15 @@ export const HARDWARE: readonly Mutant[] = [
   },
   {
     row: "own 332",
-    bug: "a node never asks its peers for damaged entries",
-    file: "core/replica/replica.ts",
-    anchor: "    parts.repairs.flush(nowMs, this.#connected);\n",
+    bug: "a member that has joined takes itself for alone once its snapshots are damaged",
+    file: "server/node/recovered_state.ts",
+    anchor: " || (logged === null && hasJoined)",
     replacement: "",
-    killer: nodeSeeds(["I59"], { only: ["damaged-disk"], plan: ["3 nodes"] }),
+    killer: {
+      harness: "test",
+      file: "sim/nodes/failing_disk_test.ts",
+      name: "a member that has joined gets a snapshot",
+    },
   },
   {
     row: "own 333",
@@ -156,5 +160,13 @@ export const HARDWARE: readonly Mutant[] = [
       plan: ["3 nodes", "latest version"],
       stormMsMax: 1_000,
     }),
+  },
+  {
+    row: "own 336",
+    bug: "a node acknowledges entries behind a damaged one",
+    file: "core/raft/follower.ts",
+    anchor: "previous.index > intactIndex || ",
+    replacement: "",
+    killer: nodeSeeds(["I19"], { only: ["damaged-disk"], plan: ["3 nodes"] }),
   },
 ];
