@@ -167,6 +167,6 @@ export const HARDWARE: readonly Mutant[] = [
     file: "core/raft/follower.ts",
     anchor: "previous.index > intactIndex || ",
     replacement: "",
-    killer: nodeSeeds(["I19"], { only: ["damaged-disk"], plan: ["3 nodes"] }),
+    killer: nodeSeeds(["I19", "I59"], { only: ["damaged-disk"], plan: ["3 nodes"] }),
   },
 ];

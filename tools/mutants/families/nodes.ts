@@ -11,7 +11,7 @@ export const NODES: readonly Mutant[] = [
     file: "server/membership/introductions.ts",
     anchor: "if (!mayAdmit(this.#options, sender)) return;",
     replacement: 'if (id !== "") return;',
-    killer: nodeSeeds(["I38"], { only: ["replace", "outage"], plan: ["3 nodes"] }),
+    killer: nodeSeeds(["I38"], { only: ["replace", "add", "outage", "stop"], plan: ["3 nodes"] }),
   },
   {
     row: "own 201",
@@ -26,7 +26,7 @@ export const NODES: readonly Mutant[] = [
         replacement: "led[0]",
       },
     ],
-    killer: nodeSeeds(["I45", "I59"], {
+    killer: nodeSeeds(["I16", "I45", "I59"], {
       only: ["lost-disk", "rolling-restart"],
       plan: ["3 nodes", "healing", "latest version"],
     }),
@@ -42,7 +42,10 @@ export const NODES: readonly Mutant[] = [
       anchor: "if (run !== undefined) await checkReached(",
       replacement: "if (false) await checkReached(",
     }],
-    killer: nodeSeeds(["I56"], { only: ["clone", "outage", "stop"], plan: ["3 nodes", "healing"] }),
+    killer: nodeSeeds(["I36", "I56"], {
+      only: ["clone", "outage", "stop"],
+      plan: ["3 nodes, healing"],
+    }),
   },
   {
     row: "own 203",
@@ -71,7 +74,7 @@ export const NODES: readonly Mutant[] = [
     file: "transport/runs.ts",
     anchor: "this.#current !== null && this.#link.isUp",
     replacement: "false",
-    killer: nodeSeeds(["I56", "I61"], { only: ["clone"], plan: ["3 nodes"] }),
+    killer: nodeSeeds(["I44", "I56", "I61"], { only: ["clone"], plan: ["3 nodes"] }),
   },
   {
     row: "own 206",
@@ -104,7 +107,7 @@ export const NODES: readonly Mutant[] = [
     replacement: "if (false) {",
     killer: nodeSeeds(["I55"], {
       only: ["recover"],
-      plan: ["3 nodes", "heal off"],
+      plan: ["3 nodes, heal off"],
       stormMsMax: 1_000,
     }),
   },
@@ -125,7 +128,7 @@ export const NODES: readonly Mutant[] = [
     file: "server/node/start_node.ts",
     anchor: "isMoved || known.length > 1",
     replacement: "isMoved",
-    killer: nodeSeeds(["I56"], { only: ["clone"], plan: ["3 nodes"] }),
+    killer: nodeSeeds(["I56"], { only: ["clone"], plan: ["3 nodes, grown from one"] }),
   },
   {
     row: "own 211",
@@ -262,8 +265,8 @@ export const NODES: readonly Mutant[] = [
       },
     ],
     killer: machineSeeds(["I61", "I66"], {
-      only: ["upgrade", "slow-network", "slow-disk"],
-      plan: ["3 nodes", "latest version"],
+      only: ["upgrade"],
+      plan: ["5 nodes", "latest version"],
     }),
   },
   {
