@@ -1,5 +1,6 @@
 // The faults of machines and network. Each begins in its turn, lasts a while and ends.
 
+import { USER_ADDRESSES } from "./clients/virtual_user.ts";
 import type { Happening } from "./plan.ts";
 import type { Machine } from "./site/machine.ts";
 import type { Site } from "./site/site.ts";
@@ -122,6 +123,18 @@ export const FAULTS: readonly Fault[] = [
       site.network.cuts.add(cut);
       await site.world.sleep(target.durationMs);
       site.network.cuts.delete(cut);
+    },
+  },
+  {
+    name: "late-clients",
+    what: "the requests of some clients, or the responses to them, are held up",
+    share: 0.3,
+    async cause({ world, network }, { durationMs, dice }) {
+      const address = dice.pick(USER_ADDRESSES);
+      const cut: Cut = dice.chance(0.5) ? (from) => from === address : (_, to) => to === address;
+      network.cuts.add(cut);
+      await world.sleep(durationMs);
+      network.cuts.delete(cut);
     },
   },
   {

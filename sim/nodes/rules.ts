@@ -11,6 +11,9 @@ export const RULES = {
   serializable: HISTORY_RULES.serializable,
   fresh: HISTORY_RULES.fresh,
   watch: HISTORY_RULES.watch,
+  lease: HISTORY_RULES.lease,
+  atomic: HISTORY_RULES.atomic,
+  access: HISTORY_RULES.access,
   fencing: HISTORY_RULES.fencing,
   synced: "I33 what the store calls durable is synced",
   fullDisk: "I34 a node outlives a full disk",
@@ -38,6 +41,9 @@ export const RULES = {
   choice: "I71 the manual's restore takes the backup of the right store",
   lastCopy: "I72 a witness keeps the last copy, and the loss is reported",
   removed: "I73 a removed member finds out",
+  loss: "I76 a holder learns of a loss",
+  queue: "I77 a queue loses no message, and repeats none within its lease",
+  failover: "I78 a client reaches the members that it could have learned of",
   clocks: "I83 wrong clocks change no expiry, and are reported",
 } as const;
 
@@ -108,6 +114,10 @@ export const MARKS = [
   "a quiet watch resumes after its start was compacted",
   "a quiet watch ends since its events were compacted",
   "a lock changes hands",
+  "a holder loses its lock",
+  "a listener dies with a message",
+  "a message uses up its attempts",
+  "a program with one kind of call outlives its node",
 ] as const;
 
 /** The situations that a large batch of a program's own machine must reach. */

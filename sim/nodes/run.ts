@@ -2,11 +2,12 @@
 // judged. After a disaster a second store does the same. A breach of Raft's assumptions ends the run.
 
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
-import { checkAgreement, checkRestored, readLedger } from "./checks/agreement.ts";
+import { checkAgreement, checkRestored, readWrittenOnce } from "./checks/agreement.ts";
 import { CLOCK_JUMP } from "./checks/clocks.ts";
-import type { LedgerState } from "./clients/ledger.ts";
+import { FAILOVERS, startSpecialists } from "./clients/failover.ts";
+import { OPTIONAL_WORKLOADS, VirtualLoad } from "./clients/load.ts";
 import { Residents } from "./clients/residents.ts";
-import { Workload } from "./clients/workload.ts";
+import type { Entry } from "./clients/store_client.ts";
 import { FAULTS } from "./faults.ts";
 import { DAMAGED_DISK, ROTTEN_SNAPSHOT } from "./operator/damage.ts";
 import { type Disaster, DISASTERS } from "./operator/disasters.ts";
@@ -18,6 +19,7 @@ import { MISTAKES } from "./operator/mistakes.ts";
 import { SLOW_READERS } from "./operator/slow_readers.ts";
 import { SMALLER_HOSTS } from "./operator/smaller_hosts.ts";
 import { drawPlan, type Happening, type Plan } from "./plan.ts";
+import { GUARDED_STORE, STORE } from "./site/application.ts";
 import { Site } from "./site/site.ts";
 import { reportOf, type RunOptions, Storm } from "./storm.ts";
 import { World } from "./world/world.ts";
@@ -40,6 +42,8 @@ export const HAPPENINGS: readonly Happening[] = [
   ...DISASTERS,
   ...BREACHES,
   ...LAST_PROCEDURES,
+  ...OPTIONAL_WORKLOADS,
+  ...FAILOVERS,
 ];
 
 /** Returns the plan of a seed. */
@@ -52,7 +56,8 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   const plan = planOf(seed, options);
   const world = new World(seed);
   world.trace.onLine = options.onLine ?? null;
-  const run = new Run(new Site(world, plan));
+  const application = plan.faults.includes("access") ? GUARDED_STORE : STORE;
+  const run = new Run(new Site(world, plan, application));
   await world.run(() => run.carryOut());
   return reportOf(world, { seed, plan, answered: run.answered });
 }
@@ -91,12 +96,12 @@ class Run {
     }
   }
 
-  /** Lets a disaster end the store with this ledger, and the next store live. */
-  async #outlive(disaster: Disaster, before: LedgerState): Promise<void> {
+  /** Lets a disaster end the store with these entries, and the next store live. */
+  async #outlive(disaster: Disaster, before: readonly Entry[]): Promise<void> {
     this.#residents.isBusy = true;
     const revision = await this.#storm.finishUnderFaults(disaster.name, disaster.run);
     await this.#storm.finish("inspection", async (job) => {
-      const after = await readLedger(job, "first/ledger/");
+      const after = await readWrittenOnce(job);
       checkRestored(this.#world, { before, after, revision });
     });
     await this.#residents.checkFollowing();
@@ -105,20 +110,21 @@ class Run {
     await this.#live("second", this.#site.plan.stormMs / 2);
   }
 
-  /** Lets the present store go through a storm, judges it, and returns its ledger. */
-  async #live(name: string, stormMs: number): Promise<LedgerState> {
+  /** Lets the present store go through a storm, judges it, and returns the keys that were written once. */
+  async #live(name: string, stormMs: number): Promise<readonly Entry[]> {
     const site = this.#site;
-    const workload = new Workload(site, name);
-    this.#storm.operator.acknowledgedRevision = () => workload.ledger.revision;
-    await this.#storm.run(workload, { name, stormMs });
-    workload.end();
+    const storm = this.#storm;
+    const load = new VirtualLoad(site, name);
+    storm.operator.acknowledgedRevision = () => load.ledger.revision;
+    await storm.finish("preparation", (job) => load.prepare(job));
+    const hasSpecialists = name === "first" && storm.planned(FAILOVERS).length > 0;
+    const checkFailover = hasSpecialists ? await startSpecialists(storm, load) : null;
+    await storm.run(load, { name, stormMs });
+    load.end();
+    await checkFailover?.();
     await checkAgreement(site);
-    const state = await this.#storm.finish(
-      "inspection",
-      (job) => readLedger(job, workload.ledger.prefix),
-    );
-    workload.judge(state);
-    this.answered += workload.answered;
-    return state;
+    await storm.finish("judgement", (job) => load.judge(job));
+    this.answered += load.answered;
+    return await storm.finish("inspection", readWrittenOnce);
   }
 }

@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { ServedNode } from "../../tools/harness/served_node.ts";
-import type { Draw } from "./draw.ts";
+import type { Draw } from "../../sim/nodes/workloads/draw.ts";
 import type { Site } from "./site/site.ts";
 
 /** Harms nodes for a while, and ends the harm. */

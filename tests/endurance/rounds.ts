@@ -4,17 +4,30 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { assertEquals } from "@std/assert";
 import { listScheduled } from "@raftkv/server/backup-files";
+import { type Contents, Ledger } from "../../sim/nodes/workloads/checkers/ledger.ts";
+import { Draw } from "../../sim/nodes/workloads/draw.ts";
+import { Specialists } from "../../sim/nodes/workloads/specialists.ts";
+import type { User } from "../../sim/nodes/workloads/user.ts";
+import {
+  compareWithLedger,
+  createToken,
+  type Scenario,
+  type Workload,
+} from "../../sim/nodes/workloads/workload.ts";
+import { WORKLOADS } from "../../sim/nodes/workloads/workloads.ts";
 import type { ServedNode } from "../../tools/harness/served_node.ts";
 import { until } from "../../tools/harness/until.ts";
+import { realUser, TRANSPORTS } from "../process/real_user.ts";
 import { within } from "./deadline.ts";
-import { Draw } from "./draw.ts";
+import { drive } from "./drive.ts";
 import { drawVictims, FAULTS } from "./faults.ts";
 import type { Journal } from "./journal.ts";
-import { type Contents, contentsOf, Ledger } from "./checkers/ledger.ts";
+import type { ProcessContext } from "./site/installation.ts";
 import type { Site } from "./site/site.ts";
-import { TRANSPORTS, User } from "./user.ts";
-import { drive, LEDGER_PREFIXES, OWN_PREFIXES, type Scenario, type Workload } from "./workload.ts";
-import { WORKLOADS } from "./workloads/workloads.ts";
+import { BUILT_IN_DENO_KV } from "./workloads/built_in_deno_kv.ts";
+import { COMMAND_LINE } from "./workloads/command_line.ts";
+import { ETCD } from "./workloads/etcd.ts";
+import { UPKEEP } from "./workloads/upkeep.ts";
 
 /** Round n injects each fault n times, up to this many: the first round is the short one. */
 const PASSES_MAX = 3;
@@ -23,16 +36,29 @@ const CALM_MS = 3_500;
 const WAIT_MS_MAX = 60_000;
 const STAGE_MS_MAX = 300_000;
 
-type Running = Workload & Scenario & { readonly name: string };
+/** The workloads of the simulator, and those that need real programs or a cluster of three. */
+const ALL_WORKLOADS: Readonly<Record<string, Workload<ProcessContext>>> = {
+  ...WORKLOADS,
+  "Deno.openKv": BUILT_IN_DENO_KV,
+  "etcd": ETCD,
+  "command line": COMMAND_LINE,
+  "upkeep": UPKEEP,
+};
+
+/** The protocols of a workload's users, in turn. The first three cover all transports. */
+const PROTOCOLS = ["native", "native", "native", "plain", "plain", "denoKv"] as const;
+
+type Running = Workload<ProcessContext> & { readonly name: string; readonly scenario: Scenario };
 
 /** The rounds of one run, on one store. */
 export class Rounds {
   readonly #site: Site;
   readonly #journal: Journal;
   readonly #draw: Draw;
-  readonly #ledger = new Ledger();
+  readonly #ledger = new Ledger(Date.now);
   readonly #workloads: readonly Running[];
   #token = "";
+  #specialists: Specialists<User> | undefined;
 
   constructor(
     site: Site,
@@ -45,24 +71,36 @@ export class Rounds {
     this.#site = site;
     this.#journal = journal;
     this.#draw = new Draw(seed);
-    const context = { ledger: this.#ledger, installation: site.installation, messages };
-    this.#workloads = Object.entries(WORKLOADS)
-      .map(([name, workload]) => ({ name, ...workload, ...workload.create(context) }));
+    const { installation } = site;
+    const certify = (name: string) => installation.certify(name);
+    const context = { ledger: this.#ledger, installation, certify, messages };
+    this.#workloads = Object.entries(ALL_WORKLOADS)
+      .map(([name, workload]) => ({ name, ...workload, scenario: workload.create(context) }));
   }
 
   /** Whether a workload needs another round. */
   get isUnfinished(): boolean {
-    return this.#workloads.some((each) => each.isUnfinished?.());
+    return this.#workloads.some((each) => each.scenario.isUnfinished?.());
   }
 
-  /** Starts the cluster, turns the audit on, and creates the token of the programs. */
+  /** Starts the cluster, and the programs that live through all rounds. */
   async start(): Promise<void> {
     await this.#site.disturb(() => this.#site.members.forEach((node) => node.start()));
-    const { auth } = (await this.#site.leader()).node.client;
-    const prefixes = [...LEDGER_PREFIXES, ...OWN_PREFIXES];
-    await auth.configure({ audit: true });
-    await auth.putRole("programs", { read: prefixes, write: prefixes });
-    this.#token = (await auth.createToken("programs", { roles: ["programs"] })).token;
+    const { urls, installation: { ca } } = this.#site;
+    await using root = this.#root(urls);
+    const token = this.#token = await createToken(root);
+    const draw = this.#draw.fork();
+    this.#specialists = new Specialists(
+      () =>
+        realUser({
+          draw,
+          ca,
+          token,
+          endpoints: [draw.pick(urls)],
+          transport: draw.pick(TRANSPORTS),
+        }),
+      (error) => this.#journal.fail("specialists", error),
+    );
   }
 
   /** Runs one round; the first has the number 1. */
@@ -74,6 +112,7 @@ export class Rounds {
     await this.#stage("snapshot", () => this.#snapshot());
     await this.#stage("restart of all", () => this.#restart());
     await this.#stage("new member", () => this.#replaceFollower());
+    await this.#stage("programs with one kind of call", () => this.#probeSpecialists());
     await this.#stage("backup restored elsewhere", () => this.#restore(round));
     this.#journal.check("memory", () => this.#site.memory.check());
   }
@@ -86,16 +125,19 @@ export class Rounds {
     await Promise.all(Array.from({ length: workload.users }, async (_, index) => {
       const draw = this.#draw.fork();
       const transport = transports[index % transports.length] ?? "WebSocket";
-      await using user = new User({
+      // A user of one node makes followers forward, and an impatient one meets unknown outcomes.
+      const endpoints = draw.pick([urls, relayUrls, [draw.pick(urls)]]);
+      await using user = realUser({
         draw,
         transport,
         ca,
-        // A user of one node makes followers forward, and an impatient one meets unknown outcomes.
-        urls: draw.pick([urls, relayUrls, [draw.pick(urls)]]),
+        endpoints,
+        discover: endpoints.length > 1,
+        protocol: PROTOCOLS[index % PROTOCOLS.length]!,
         timeoutMs: draw.pick([2_000, 10_000]),
         token: workload.isRoot ? rootToken : this.#token,
       });
-      await drive(() => workload.step(user), {
+      await drive(() => workload.scenario.step(user), {
         ending,
         waitMsMax: WAIT_MS_MAX,
         pauseMs: () => draw.between(0, 2 * workload.pauseMs),
@@ -103,9 +145,7 @@ export class Rounds {
       }).catch((error) => this.#journal.fail(`${workload.name} over ${transport}`, error));
     }));
     const steps = [...counts].map(([result, n]) => `${n} ${result}`);
-    return `${workload.name}: ${
-      [...steps, ...workload.summary ? [workload.summary()] : []].join(", ")
-    }`;
+    return `${workload.name}: ${steps.concat(workload.scenario.summary?.() ?? []).join(", ")}`;
   }
 
   async #injectFaults(passes: number): Promise<void> {
@@ -149,6 +189,17 @@ export class Rounds {
     await this.#compare(await this.#site.replace(old));
   }
 
+  async #probeSpecialists(): Promise<void> {
+    await using root = this.#root(this.#site.urls);
+    await this.#specialists!.probe(root);
+  }
+
+  #root(endpoints: readonly string[]): User {
+    const { ca, rootToken: token } = this.#site.installation;
+    const draw = this.#draw.fork();
+    return realUser({ draw, ca, token, endpoints, discover: false, transport: "HTTP/1.1" });
+  }
+
   async #restore(round: number): Promise<void> {
     const { installation, urls } = this.#site;
     const backup = `${installation.directory}/store.backup`;
@@ -174,18 +225,12 @@ export class Rounds {
 
   /** Compares the state of one node with all that was acknowledged. */
   async #compare({ id, url }: ServedNode): Promise<Contents> {
-    const { ca, rootToken: token } = this.#site.installation;
-    const options = { ca, token, urls: [url], timeoutMs: WAIT_MS_MAX, draw: this.#draw.fork() };
-    await using user = new User({ ...options, transport: "HTTP/1.1" });
-    const contents = await this.#ledger.read({ prefix: "" }, async () => {
-      const entries = await Array.fromAsync(user.kv.list({ pageSize: 1_000 }));
-      const isOwn = (key: string) => OWN_PREFIXES.some((prefix) => key.startsWith(prefix));
-      return contentsOf(entries.filter(({ key }) => !isOwn(key)));
-    }).catch((cause) => {
+    await using user = this.#root([url]);
+    const contents = await compareWithLedger(user.kv, this.#ledger).catch((cause) => {
       throw new Error(`Cannot confirm the contents of ${id}: ${cause.message}`, { cause });
     });
-    for (const { name, verify } of this.#workloads) {
-      await verify?.(user).catch((error) => this.#journal.fail(`${name} at ${id}`, error));
+    for (const { name, scenario } of this.#workloads) {
+      await scenario.verify?.(user).catch((error) => this.#journal.fail(`${name} at ${id}`, error));
     }
     this.#journal.note(`  ${id} has ${contents.size} keys as acknowledged`);
     return contents;

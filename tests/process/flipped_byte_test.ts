@@ -3,7 +3,6 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { Cluster } from "../../tools/harness/cluster.ts";
-import { contentsOf } from "./contents.ts";
 import { flipByteIn } from "./flipped_byte.ts";
 import { Load } from "./load.ts";
 import { slow } from "../support/needs.ts";
@@ -13,23 +12,22 @@ slow.test("a byte flipped on one node while it is down costs the cluster nothing
   const write = async (prefix: string) => {
     await using load = new Load({ urls: cluster.urls, prefix, clients: 8, writes: 800 });
     await load.finished;
-    return load.book;
+    return load;
   };
-  const books = [await write("before")];
+  const loads = [await write("before")];
   await cluster.settled();
   const leader = await cluster.leader();
   // The corrupt node is the leader: it must not lead again before it is repaired.
   await leader.kill();
   const { file, offsetBytes } = await flipByteIn(leader.dataDir, "before");
-  books.push(await write("meanwhile"));
+  loads.push(await write("meanwhile"));
   leader.start();
   const damaged = await leader.report("the damage", ({ event }) => event === "damaged");
   assert(damaged.report.event === "damaged" && damaged.report.lostEntries === 1);
   await leader.report("its repair", ({ event }) => event === "repaired");
   await cluster.settled();
-  const written = new Map(books.flatMap((book) => [...book]));
   for (const node of cluster.nodes) {
-    assertEquals(await contentsOf(node, { consistency: "stale" }), written, node.id);
+    for (const load of loads) await load.verify(node);
   }
   // The repaired entries are stored: the next start needs no peer.
   await leader.kill();

@@ -3,7 +3,6 @@
 import { assertEquals } from "@std/assert";
 import { Cluster } from "../../tools/harness/cluster.ts";
 import type { ServedNode } from "../../tools/harness/served_node.ts";
-import { contentsOf } from "./contents.ts";
 import { Load } from "./load.ts";
 import { slow } from "../support/needs.ts";
 
@@ -24,7 +23,7 @@ slow.test("a leader that is stopped hands over: no write fails, and no timeout i
   leader.start();
   await cluster.settled();
   for (const node of cluster.nodes) {
-    assertEquals(await contentsOf(node, { consistency: "stale" }), load.book);
+    await load.verify(node);
   }
 });
 

@@ -2,10 +2,8 @@
 // a byte is also corrupted on one node's disk while all are down.
 
 import { assertEquals } from "@std/assert";
-import type { KeyValueJson } from "@raftkv/client";
 import { changeMembers, CHURN_KINDS, type ChurnKind } from "./churn.ts";
 import { Cluster } from "../../tools/harness/cluster.ts";
-import { contentsOf } from "./contents.ts";
 import { flipByteIn, type FlippedByte } from "./flipped_byte.ts";
 import { Load } from "./load.ts";
 import type { ServedNode } from "../../tools/harness/served_node.ts";
@@ -50,23 +48,23 @@ export interface KillReport {
 export async function killRounds(options: KillOptions): Promise<void> {
   // Snapshots are due every few thousand writes, so that kills hit those too.
   await using cluster = await Cluster.start(["--snapshot-log-bytes-min", "500000"]);
-  const book = new Map<string, KeyValueJson>();
+  const loads: Load[] = [];
   let stages = 0;
   for (let round = 1; round <= options.rounds; round++) {
     for (const victim of ["leader", "all"] as const) {
       const kinds = options.churn === true ? CHURN_KINDS : [null];
       const churn = kinds[stages++ % kinds.length] ?? null;
-      const stage = { cluster, book, prefix: `${victim}-${round}`, victim, churn, options };
+      const stage = { cluster, loads, prefix: `${victim}-${round}`, victim, churn, options };
       options.onKill?.({ round, victim, churn, ...await killOnce(stage) });
     }
   }
-  await verify(cluster, { book, writes: 2 * options.rounds * options.writes, prefix: "" });
+  await verify(cluster, { loads, writes: 2 * options.rounds * options.writes });
 }
 
 interface Stage {
   readonly cluster: Cluster;
-  /** Every acknowledged write so far. */
-  readonly book: Map<string, KeyValueJson>;
+  /** The loads of all stages so far. */
+  readonly loads: Load[];
   readonly prefix: string;
   readonly victim: "leader" | "all";
   readonly churn: ChurnKind | null;
@@ -74,7 +72,7 @@ interface Stage {
 }
 
 async function killOnce(
-  { cluster, book, prefix, victim, churn, options: { writes, clients, flips = false } }: Stage,
+  { cluster, loads, prefix, victim, churn, options: { writes, clients, flips = false } }: Stage,
 ): Promise<Omit<KillReport, "round" | "victim" | "churn">> {
   const { revision: before = 0 } = await (await cluster.leader()).status();
   const startedMs = performance.now();
@@ -92,8 +90,8 @@ async function killOnce(
   const writeMs = performance.now() - startedMs;
   for (const node of cluster.nodes) if (!node.isRunning) node.start();
   await churning;
-  for (const [key, record] of load.book) book.set(key, record);
-  await verify(cluster, { book: load.book, writes: before - 1 + writes, prefix });
+  loads.push(load);
+  await verify(cluster, { loads: [load], writes: before - 1 + writes });
   if (flipped !== null) await repaired(cluster, flipped.node);
   return { writes, writeMs, electionMs, gapMs: load.gapMsMax, flipped };
 }
@@ -139,35 +137,17 @@ async function electedAtMs(nodes: readonly ServedNode[], sinceMs: number): Promi
   return atMs;
 }
 
-/**
- * Checks that every node holds the acknowledged writes under the prefix, and that none was applied
- * twice.
- */
+/** Checks every node. `writes` counts all that were ever made, each of which takes one revision. */
 async function verify(
   cluster: Cluster,
-  { book, writes, prefix }: {
-    readonly book: ReadonlyMap<string, KeyValueJson>;
-    /** All writes ever made, each of which takes one revision; an empty store is at 1. */
-    readonly writes: number;
-    readonly prefix: string;
-  },
+  { loads, writes }: { readonly loads: readonly Load[]; readonly writes: number },
 ): Promise<void> {
   await cluster.settled();
   for (const node of cluster.nodes) {
     assertEquals((await node.status()).revision, 1 + writes, `${node.id} has no write too many`);
-    for (const consistency of ["stale", "linearizable"] as const) {
-      const found = await contentsOf(node, { consistency, prefix });
-      assertEqualBooks(found, book, `${node.id}, ${consistency}`);
+    for (const load of loads) {
+      await load.verify(node, "stale");
+      await load.verify(node, "linearizable");
     }
   }
-}
-
-/** Compares key by key, so that a failure names one key instead of many thousands. */
-function assertEqualBooks(
-  found: ReadonlyMap<string, KeyValueJson>,
-  expected: ReadonlyMap<string, KeyValueJson>,
-  where: string,
-): void {
-  for (const [key, record] of expected) assertEquals(found.get(key), record, `${where}: ${key}`);
-  assertEquals(found.size, expected.size, where);
 }

@@ -4,7 +4,6 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { remove, replace, untilVotes } from "./churn.ts";
 import { Cluster, electionTimeout } from "../../tools/harness/cluster.ts";
-import { contentsOf } from "./contents.ts";
 import { Load } from "./load.ts";
 import { curl, wordsOf } from "./prompt.ts";
 import { raftkv } from "./raftkv.ts";
@@ -26,7 +25,7 @@ slow.test("every member is replaced by another while clients write, and no write
   await cluster.settled();
   assertEquals(cluster.nodes.filter((node) => founders.includes(node)), []);
   for (const node of cluster.nodes) {
-    assertEquals(await contentsOf(node, { consistency: "stale" }), load.book);
+    await load.verify(node);
   }
 });
 

@@ -2,7 +2,6 @@
 
 import { assertEquals, assertNotEquals } from "@std/assert";
 import { Cluster } from "../../tools/harness/cluster.ts";
-import { contentsOf } from "./contents.ts";
 import { Load } from "./load.ts";
 import { until } from "../../tools/harness/until.ts";
 import { slow } from "../support/needs.ts";
@@ -34,7 +33,7 @@ slow.test("a paused leader is replaced, and answers no linearizable read from it
   await until("the old leader to follow", async () => (await old.status()).role === "follower");
   await cluster.settled();
   for (const node of cluster.nodes) {
-    assertEquals(await contentsOf(node, { consistency: "stale", prefix: "k/" }), load.book);
+    await load.verify(node);
   }
 });
 

@@ -1,8 +1,6 @@
 // A follower whose next entries the others have compacted.
 
-import { assertEquals } from "@std/assert";
 import { Cluster } from "../../tools/harness/cluster.ts";
-import { contentsOf } from "./contents.ts";
 import { Load } from "./load.ts";
 import { until } from "../../tools/harness/until.ts";
 import { slow } from "../support/needs.ts";
@@ -26,11 +24,11 @@ slow.test("a follower away for more than the kept log comes back by snapshot", a
   });
   await cluster.settled();
   for (const node of cluster.nodes) {
-    assertEquals(await contentsOf(node, { consistency: "stale" }), load.book);
+    await load.verify(node);
   }
   // The received snapshot must survive a crash of its receiver.
   await away.kill();
   away.start(NEVER);
   await cluster.settled();
-  assertEquals(await contentsOf(away, { consistency: "stale" }), load.book);
+  await load.verify(away);
 });

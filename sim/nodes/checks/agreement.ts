@@ -1,14 +1,13 @@
 // The checks of a store after its faults: its members agree, and show its final state.
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
-import { openKv } from "@raftkv/denokv";
-import { listDenoKvEntries } from "../clients/deno_kv_client.ts";
-import type { LedgerState } from "../clients/ledger.ts";
-import { connectOptionsOf, listEntries } from "../clients/native_client.ts";
+import { storeKeyOf } from "../clients/deno_kv_client.ts";
+import { listEntries } from "../clients/native_client.ts";
 import type { Entry } from "../clients/store_client.ts";
 import type { Job } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { Site } from "../site/site.ts";
+import { WRITTEN_ONCE } from "../workloads/numbers.ts";
 import type { World } from "../world/world.ts";
 import { SERVING_MS_MAX } from "./serving.ts";
 
@@ -39,30 +38,32 @@ function viewOf({ run }: Machine): string {
   return `voters ${all}; ${state}; revision ${service.status().revision}`;
 }
 
-/** Reads all keys with a prefix, in both keyspaces. */
-export async function readLedger(job: Job, prefix: string): Promise<LedgerState> {
-  const { operator, site } = job;
-  const keys = await job.retry("a list", () => operator.command((kv) => listEntries(kv, prefix)));
-  const entries = await job.retry("a list of Deno KV", async () => {
-    const endpoints = [...site.members].map(({ url }) => url);
-    using kv = await openKv(connectOptionsOf(operator.programFor(endpoints)));
-    return await listDenoKvEntries(kv, prefix);
-  });
-  return { keys, deno_kv: entries };
+/** Reads the keys that clients write only once. */
+export function readWrittenOnce(job: Job): Promise<readonly Entry[]> {
+  const prefixes = [WRITTEN_ONCE, storeKeyOf(WRITTEN_ONCE.split("/").slice(0, -1))];
+  return job.retry(
+    "a list",
+    () =>
+      job.operator.command(async (kv) =>
+        (await Promise.all(prefixes.map((prefix) => listEntries(kv, prefix)))).flat()
+      ),
+  );
 }
 
 /** Checks that a new store has just the entries of the old one up to a revision. */
 export function checkRestored(
   world: World,
-  { before, after, revision }: { before: LedgerState; after: LedgerState; revision: number },
+  { before, after, revision }: {
+    before: readonly Entry[];
+    after: readonly Entry[];
+    revision: number;
+  },
 ): void {
-  for (const keyspace of ["keys", "deno_kv"] as const) {
-    const wanted = setOf(before[keyspace].filter((entry) => entry.revision <= revision));
-    const [different] = wanted.symmetricDifference(setOf(after[keyspace]));
-    if (different === undefined) continue;
-    const verb = wanted.has(different) ? "lacks" : "has";
-    world.fail("backup", `The store that continues from revision ${revision} ${verb} ${different}`);
-  }
+  const wanted = setOf(before.filter((entry) => entry.revision <= revision));
+  const [different] = wanted.symmetricDifference(setOf(after));
+  if (different === undefined) return;
+  const verb = wanted.has(different) ? "lacks" : "has";
+  world.fail("backup", `The store that continues from revision ${revision} ${verb} ${different}`);
 }
 
 function setOf(entries: readonly Entry[]): Set<string> {

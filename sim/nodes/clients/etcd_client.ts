@@ -10,12 +10,15 @@ import {
 import { GrpcChannel, GrpcFailure } from "../world/grpc_channel.ts";
 import {
   type Consistency,
+  type Count,
   type Entry,
   Failure,
-  type FencedWrite,
+  type Hold,
+  type LockOptions,
   noResponse,
   type Program,
   type StoreClient,
+  timersOf,
   type WatchMessage,
   withDeadline,
 } from "./store_client.ts";
@@ -48,8 +51,6 @@ type Method = keyof typeof ETCD_METHODS;
 
 /** The client of the first endpoint of a program. */
 export class EtcdClient implements StoreClient {
-  readonly name = "etcd";
-  readonly keyspace = "keys";
   readonly isPlain = true;
   readonly #program: Program;
   readonly #channel: GrpcChannel;
@@ -69,16 +70,16 @@ export class EtcdClient implements StoreClient {
   }
 
   /** Writes a key with a lease that nobody renews, and returns the revision. */
-  async putExpiring(key: string): Promise<number> {
+  async putExpiring(key: string, value: number): Promise<number> {
     const { id: lease } = await this.#call("leaseGrant", { ttl: 1 });
-    const request = { key: bytesOf(key), value: bytesOf("0"), lease };
+    const request = { key: bytesOf(key), value: bytesOf(`${value}`), lease };
     return (await this.#call("put", request)).header.revision;
   }
 
-  /** Deletes a key. Returns the revision, or 0 if the key was not there. */
-  async delete(key: string): Promise<number> {
+  /** Deletes a key. Returns the revision, or null if the key was not there. */
+  async delete(key: string): Promise<number | null> {
     const { deleted, header } = await this.#call("deleteRange", { key: bytesOf(key) });
-    return deleted > 0 ? header.revision : 0;
+    return deleted > 0 ? header.revision : null;
   }
 
   async get(key: string): Promise<Entry | null> {
@@ -88,10 +89,7 @@ export class EtcdClient implements StoreClient {
     return { key, value: Number(textOf(value)), version, revision: modRevision };
   }
 
-  async count(
-    prefix: string,
-    consistency: Consistency,
-  ): Promise<{ count: number; revision: number }> {
+  async count(prefix: string, consistency: Consistency): Promise<Count> {
     const serializable = consistency === "stale";
     const { kvs, header } = await this.#call("range", { ...rangeOf(prefix), serializable });
     return { count: kvs.length, revision: header.revision };
@@ -107,37 +105,31 @@ export class EtcdClient implements StoreClient {
 
   async *watch(prefix: string, signal: AbortSignal): AsyncGenerator<WatchMessage> {
     const responses = this.watchResponses(prefix, { startRevision: 0, signal });
-    for await (const { created, canceled, header, events } of responses) {
-      if (canceled) return;
-      if (events.length === 0) {
-        yield { kind: created ? "start" : "progress", revision: header.revision };
-      }
-      for (const { kv } of events) {
-        yield { kind: "put", key: textOf(kv.key), revision: kv.modRevision };
-      }
+    for await (const response of responses) {
+      if (response.canceled) return;
+      yield* messagesOf(response);
     }
   }
 
-  async withLock(work: (write: () => Promise<FencedWrite | null>) => Promise<void>): Promise<void> {
-    const { id: lease } = await this.#call("leaseGrant", { ttl: LOCK_TTL_SECONDS });
-    const { key } = await this.#call("lock", { name: bytesOf("etcd-lock"), lease });
-    await work(async () => {
-      const { succeeded, responses, header } = await this.#call("txn", {
+  async withLock({ ttl }: LockOptions, work: (hold: Hold) => Promise<void>): Promise<void> {
+    const { id: lease } = await this.#call("leaseGrant", { ttl });
+    const { key } = await this.#call("lock", { name: bytesOf("own/etcd-lock"), lease });
+    const put = async (name: string, value: number) => {
+      const requestPut = { key: bytesOf(name), value: bytesOf(`${value}`) };
+      const { succeeded, responses, header: { revision } } = await this.#call("txn", {
         compare: [{ key, target: TARGET_CREATE, result: RESULT_GREATER, createRevision: 0 }],
-        success: [{ requestRange: { key } }, { requestPut: { key: bytesOf("owner"), value: key } }],
+        success: [{ requestRange: { key } }, { requestPut }],
       });
       if (!succeeded) return null;
-      return {
-        token: responses[0]!.responseRange.kvs[0]!.createRevision,
-        revision: header.revision,
-      };
-    });
+      return { token: responses[0]!.responseRange.kvs[0]!.createRevision, revision };
+    };
+    await work({ put });
     await this.#call("unlock", { key });
   }
 
   #call(method: Method, request: Record<string, unknown>): Promise<EtcdResponse> {
     return withDeadline(
-      this.#program,
+      { ...this.#program, timers: timersOf(this.#program.process) },
       async (signal) => (await Array.fromAsync(this.#stream(method, request, signal)))[0]!,
     );
   }
@@ -153,6 +145,7 @@ export class EtcdClient implements StoreClient {
       path: method.grpcPath,
       message: encodeProtobuf(protobufTypeOf(method.request), request)!,
       staysOpen,
+      token: this.#program.token,
       timeoutMs: staysOpen ? null : this.#program.timeoutMs,
       signal,
     });
@@ -164,6 +157,15 @@ export class EtcdClient implements StoreClient {
       throw error instanceof GrpcFailure ? failureOfMessage(error.message) : noResponse(error);
     }
   }
+}
+
+/** Converts a response of a watch, which has all events of its revisions. */
+export function* messagesOf({ created, header, events }: EtcdResponse): Generator<WatchMessage> {
+  for (const { kv: { key, value, version, modRevision } } of events) {
+    yield { kind: "change", key: textOf(key), value, version, revision: modRevision };
+  }
+  const revision = events.at(-1)?.kv.modRevision ?? header.revision;
+  yield { kind: created ? "start" : "progress", revision };
 }
 
 /** The messages of etcd's errors, with their meaning for a client. */
@@ -198,6 +200,5 @@ function textOf(bytes: Uint8Array): string {
   return new TextDecoder().decode(bytes);
 }
 
-const LOCK_TTL_SECONDS = 3;
 const TARGET_CREATE = 1;
 const RESULT_GREATER = 1;

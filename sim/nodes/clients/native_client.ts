@@ -1,12 +1,29 @@
 // The real client, `@raftkv/client`, over HTTP or WebSockets.
 
-import { type Client, connect, type ConnectOptions, put, type StoredEntry } from "@raftkv/client";
+import {
+  type Client,
+  type ConnectOptions,
+  put,
+  type StoredEntry,
+  type Timers,
+  type WatchEvent,
+} from "@raftkv/client";
+import { check } from "../workloads/checkers/failures.ts";
 import { HttpClient } from "../world/fetch.ts";
 import { VirtualWebSocket } from "../world/web_socket.ts";
-import { type Entry, type Program, type StoreClient, timersOf } from "./store_client.ts";
+import {
+  type Entry,
+  type Program,
+  type StoreClient,
+  timersOf,
+  type WatchMessage,
+} from "./store_client.ts";
 
 /** Returns the options of a real client that runs in a virtual process, with Deno's `fetch`. */
-export function connectOptionsOf(program: Program): ConnectOptions {
+export function connectOptionsOf(
+  program: Program,
+  transport: "HTTP" | "WebSocket" = "HTTP",
+): ConnectOptions & { readonly timers: Timers; readonly timeoutMs: number } {
   const { network, process, dice, endpoints, timeoutMs } = program;
   return {
     endpoints,
@@ -16,22 +33,16 @@ export function connectOptionsOf(program: Program): ConnectOptions {
     fetch: new HttpClient(network, process, "resending").fetch,
     // The client has a `fetch` that sends once in Deno and Node, and none in browsers.
     ...dice.chance(0.5) ? { fetchOnce: new HttpClient(network, process, "pooled").fetch } : {},
+    webSocket: transport === "WebSocket" &&
+      ((url, protocol) => new VirtualWebSocket(network, process, { url, protocol })),
     random: dice.random,
     timers: timersOf(process),
   };
 }
 
-/** Connects the real client. With one endpoint it keeps to that node. */
-export function nativeClient(program: Program, transport: "HTTP" | "WebSocket"): StoreClient {
-  const { network, process, timeoutMs } = program;
-  const kv = connect({
-    ...connectOptionsOf(program),
-    webSocket: transport === "WebSocket" &&
-      ((url, protocol) => new VirtualWebSocket(network, process, { url, protocol })),
-  });
+/** Returns the requests of the real client. */
+export function nativeClient(kv: Client, random: () => number): StoreClient {
   return {
-    name: `client over ${transport}`,
-    keyspace: "keys",
     isPlain: false,
     put: async (key, value) => (await kv.put(key, value)).revision,
     async get(key) {
@@ -42,32 +53,67 @@ export function nativeClient(program: Program, transport: "HTTP" | "WebSocket"):
       const { items, revision } = await kv.listPage({ prefix, consistency, pageSize: 1_000 });
       return { count: items.length, revision };
     },
-    async *watch(prefix, signal) {
-      let hasStarted = false;
-      for await (const event of kv.watch({ prefix, signal, bookmarks: true })) {
-        const { type, revision } = event;
-        if (type === "put") {
-          // A node that is behind this client's last write has no bookmark to begin with.
-          if (!hasStarted) yield { kind: "start", revision: revision - 1 };
-          yield { kind: "put", key: event.entry.key, revision };
-        } else if (type === "reset" || !hasStarted) yield { kind: "start", revision };
-        hasStarted = true;
-      }
-    },
-    async withLock(work) {
-      await using lock = await kv.lock("lock", { ttl: 2, timeoutMs });
+    watch: (prefix, signal) => watch(kv, { prefix, signal, random }),
+    async withLock(options, work) {
+      await using lock = await kv.lock("lock", options);
       let isLost = false;
-      await work(async () => {
-        const { token } = lock;
-        const { succeeded, revision } = await kv.txn().if(lock.held()).then(put("owner", token))
-          .commit();
-        isLost ||= !succeeded;
-        return succeeded ? { token, revision } : null;
+      await work({
+        isHeld: () => !lock.signal.aborted,
+        async put(key, value) {
+          const write = await kv.txn().if(lock.held()).then(put(key, value)).commit();
+          isLost ||= !write.succeeded;
+          return write.succeeded ? { token: lock.token, revision: write.revision } : null;
+        },
       });
       await lock.release({ confirm: true });
-      if (isLost) throw new Error(`The release of ${lock.key} has succeeded after its loss`);
+      check.loss(!isLost, `The release of ${lock.key} has succeeded after its loss`);
     },
   };
+}
+
+/** Watches as a program does that restarts now and then, and resumes after its last event. */
+async function* watch(
+  kv: Client,
+  { random, ...options }: { prefix: string; signal: AbortSignal; random: () => number },
+): AsyncGenerator<WatchMessage> {
+  const initial = random() < 0.3;
+  let after: WatchEvent | null = null;
+  try {
+    for (;;) {
+      let isRestarted = false;
+      const events: AsyncIterable<WatchEvent> = kv.watch({
+        ...options,
+        initial,
+        after,
+        bookmarks: true,
+      });
+      for await (const event of events) {
+        // A node that is behind this client's last write has no bookmark to begin with.
+        if (after === null && event.type !== "reset") {
+          yield { kind: "start", revision: event.revision - (event.type === "bookmark" ? 0 : 1) };
+        }
+        yield messageOf(event);
+        after = event;
+        isRestarted = random() < 0.1;
+        if (isRestarted) break;
+      }
+      check.watch(isRestarted, "A watch ended by itself");
+    }
+  } catch (error) {
+    if (!options.signal.aborted) throw error;
+  }
+}
+
+/** Converts an event of the real client. */
+export function messageOf(event: WatchEvent): WatchMessage {
+  const { revision } = event;
+  if (event.type === "reset") return { kind: "start", revision, entries: event.entries };
+  if (event.type === "bookmark") return { kind: "progress", revision };
+  if (event.type === "delete") {
+    return { kind: "change", key: event.key, value: "", version: 0, revision };
+  }
+  const { key, bytes, version } = event.entry;
+  return { kind: "change", key, value: bytes, version, revision };
 }
 
 /** Reads all keys with a prefix. */

@@ -1,16 +1,18 @@
 // A program that speaks plain HTTP to one node, as `curl` does: without idempotency keys or retries.
 
-import type { StoredEntry } from "@raftkv/client";
+import type { Fetch, StoredEntry, Timers } from "@raftkv/client";
 import type { FailureBody } from "@raftkv/core/api";
 import { HttpClient } from "../world/fetch.ts";
 import { entryOf } from "./native_client.ts";
 import {
   type Consistency,
+  type Count,
   type Entry,
   Failure,
   noResponse,
   type Program,
   type StoreClient,
+  timersOf,
   type WatchMessage,
   withDeadline,
 } from "./store_client.ts";
@@ -21,28 +23,40 @@ interface WatchLine {
   readonly events?: readonly { readonly kv: StoredEntry }[];
 }
 
-/** The client of the first endpoint of a program. */
-export class PlainClient implements StoreClient {
-  readonly name = "plain HTTP";
-  readonly keyspace = "keys";
-  readonly isPlain = true;
-  readonly #program: Program;
-  readonly #http: HttpClient;
+/** The node and the surroundings of a client. */
+export interface PlainOptions extends Pick<Program, "token" | "timeoutMs"> {
+  readonly url: string;
+  readonly timers: Timers;
+  readonly send: Fetch;
+}
 
-  constructor(program: Program) {
-    this.#program = program;
-    this.#http = new HttpClient(program.network, program.process, "pooled");
+/** Returns the client of the first endpoint of a virtual program. */
+export function plainClientOf({ network, process, endpoints, ...options }: Program): PlainClient {
+  const { fetch: send } = new HttpClient(network, process, "pooled");
+  return new PlainClient({ ...options, url: endpoints[0]!, timers: timersOf(process), send });
+}
+
+/** The client of one node. */
+export class PlainClient implements StoreClient {
+  readonly isPlain = true;
+  readonly #options: PlainOptions;
+
+  constructor(options: PlainOptions) {
+    this.#options = options;
   }
 
-  /** Sends a request, and returns the JSON of its response. */
-  request<T>(method: string, target: string, body?: unknown): Promise<T> {
-    const timeout = `${target.includes("?") ? "&" : "?"}timeout=${this.#program.timeoutMs}ms`;
-    return withDeadline(this.#program, async (signal) => {
-      const { token } = this.#program;
-      const headers: HeadersInit = token === undefined ? {} : { authorization: `Bearer ${token}` };
-      const init = { method, headers, signal, body: JSON.stringify(body) ?? null };
-      return await (await this.#send(target + timeout, init)).json() as T;
+  /** Sends a request, and reads its whole response. */
+  fetch(target: string, init: RequestInit = {}): Promise<Response> {
+    const timeout = `${target.includes("?") ? "&" : "?"}timeout=${this.#options.timeoutMs}ms`;
+    return withDeadline(this.#options, async (signal) => {
+      const head = await this.#send(target + timeout, { ...init, signal });
+      return new Response(await head.bytes().catch(throwNoResponse), head);
     });
+  }
+
+  /** Sends JSON, and returns the JSON of the response. */
+  async request<T>(method: string, target: string, body?: unknown): Promise<T> {
+    return (await this.fetch(target, { method, body: JSON.stringify(body) ?? null })).json();
   }
 
   async put(key: string, value: number | string): Promise<number> {
@@ -58,7 +72,7 @@ export class PlainClient implements StoreClient {
     }
   }
 
-  count(prefix: string, consistency: Consistency): Promise<{ count: number; revision: number }> {
+  count(prefix: string, consistency: Consistency): Promise<Count> {
     return this.request("GET", `/v1/kv?prefix=${prefix}&countOnly=true&consistency=${consistency}`);
   }
 
@@ -67,18 +81,31 @@ export class PlainClient implements StoreClient {
     const response = await this.#send(`/v1/watch?prefix=${prefix}`, { headers, signal });
     let hasStarted = false;
     for await (const { type, revision, events = [] } of linesOf<WatchLine>(response)) {
-      if (type === "bookmark" && !hasStarted) yield { kind: "start", revision };
-      for (const { kv } of events) yield { kind: "put", key: kv.key, revision };
+      for (const { kv } of events) yield { ...kv, kind: "change", revision };
+      // One line has all events of its revision.
+      if (type === "bookmark" || type === "events") {
+        yield { kind: hasStarted ? "progress" : "start", revision };
+      }
       hasStarted = true;
     }
   }
 
   async #send(target: string, init: RequestInit): Promise<Response> {
-    const response = await this.#http.fetch(this.#program.endpoints[0] + target, init)
-      .catch((error) => Promise.reject(noResponse(error)));
+    const { url, token } = this.#options;
+    const headers = new Headers(init.headers);
+    if (token !== undefined) headers.set("authorization", `Bearer ${token}`);
+    const response = await this.#options.send(url + target, { ...init, headers }).catch(
+      throwNoResponse,
+    );
     if (response.ok) return response;
-    throw new Failure((await response.json() as FailureBody).error);
+    throw new Failure(
+      (JSON.parse(await response.text().catch(throwNoResponse)) as FailureBody).error,
+    );
   }
+}
+
+function throwNoResponse(error: unknown): never {
+  throw noResponse(error);
 }
 
 async function* linesOf<T>({ body }: Response): AsyncGenerator<T> {

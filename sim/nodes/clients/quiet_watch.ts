@@ -3,18 +3,32 @@
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import type { Site } from "../site/site.ts";
-import { EtcdClient, type EtcdResponse } from "./etcd_client.ts";
-import { attempt, type Destination, destinationOf, hasStayedUp, type User } from "./request.ts";
-import { Failure, type Program } from "./store_client.ts";
-import { WatchedKeys } from "./watched_keys.ts";
+import { check } from "../workloads/checkers/failures.ts";
+import type { Ledger } from "../workloads/checkers/ledger.ts";
+import { WatchChecker } from "../workloads/checkers/watch_checker.ts";
+import { EtcdClient, type EtcdResponse, messagesOf } from "./etcd_client.ts";
+import { type Destination, destinationOf, hasStayedUp } from "./node_checks.ts";
+import type { Program } from "./store_client.ts";
+import { judgeError } from "./virtual_user.ts";
+
+/** The keys of one watch. */
+interface Keys {
+  readonly prefix: string;
+  readonly matches: (key: string) => boolean;
+  /** The revision at which the watch resumes; 0 until it is created. */
+  next: number;
+  /** The number of changes whose revision is unknown: open writes and expiries. */
+  doubts: number;
+  checker?: WatchChecker;
+}
 
 /** Follows some keys through compactions and restarts. After a cancellation it begins with other keys. */
 export class QuietWatch {
   readonly #site: Site;
   readonly #program: Program;
-  readonly #prefix: string;
-  #keys: WatchedKeys;
-  #restarts = 0;
+  readonly #ledger: Ledger;
+  #keys: Keys;
+  #count = 0;
   /** Whether the cluster had the version with resumable watches when the watch was created. */
   #isResumable = false;
   /** Ends the present connection. */
@@ -22,10 +36,10 @@ export class QuietWatch {
   #isDraining = false;
   #destination: Destination | null = null;
 
-  constructor(site: Site, { program, prefix }: { program: Program; prefix: string }) {
+  constructor(site: Site, { program, ledger }: { program: Program; ledger: Ledger }) {
     this.#site = site;
     this.#program = program;
-    this.#prefix = prefix;
+    this.#ledger = ledger;
     this.#keys = this.#newKeys();
   }
 
@@ -34,13 +48,13 @@ export class QuietWatch {
     const { process, dice } = this.#program;
     this.#site.world.spawn(() => this.#write());
     while (!this.#isDraining) {
-      const user = this.#drawUser();
-      this.#destination = destinationOf(this.#site, user);
+      const program = this.#atAnyNode();
+      this.#destination = destinationOf(this.#site, program);
       const leave = this.#leave = new AbortController();
       process.after(dice.logUniform(300, 5_000), () => {
         if (!this.#isDraining) leave.abort();
       });
-      await attempt(this.#site, { user, what: "watch" }, () => this.#follow(user.client));
+      await this.#follow(new EtcdClient(program)).catch(this.#onError);
       this.#destination = null;
       await process.wait(dice.logUniform(100, 4_000));
     }
@@ -48,17 +62,21 @@ export class QuietWatch {
 
   /**
    * Checks that a node which stays up delivers all events, and ends the watch. In a cluster of an earlier
-   * version, the node must also tell it a revision close to `revision`.
+   * version, the node must also tell it a recent revision.
    */
-  async drain(revision: number): Promise<void> {
+  async drain(): Promise<void> {
+    const { revision } = this.#ledger;
     const site = this.#site;
     const destination = this.#destination;
     const keys = this.#keys;
     this.#isDraining = true;
     const recent = revision - site.plan.historyRevisions! / 2;
+    const due = this.#ledger.lastRevisionOf(keys.matches);
     const isDone = () =>
-      (keys.isComplete && (this.#hasVersion || keys.next > recent)) || destination === null ||
-      destination !== this.#destination || !hasStayedUp(site, destination);
+      ((keys.checker?.revision ?? due) >= due && (this.#hasVersion || keys.next > recent)) ||
+      destination === null ||
+      destination !== this.#destination || !hasStayedUp(site, destination) ||
+      !this.#program.process.isAlive;
     if (!await site.world.until(isDone, DRAIN_MS_MAX)) {
       site.world.fail("watch", `The quiet watch stands at revision ${keys.next} of ${revision}`);
     }
@@ -81,27 +99,34 @@ export class QuietWatch {
       const { created, canceled, events, header: { revision } } = response;
       if (canceled) return this.#onCanceled(response);
       if (created) {
-        keys.onCreated(revision);
+        keys.next ||= revision;
+        keys.checker ??= new WatchChecker(this.#ledger, { ...keys, after: revision });
         isOld = revision > keys.next + 2 * plan.historyRevisions!;
-      } else if (events.length > 0) {
-        if (isOld) world.hit("a quiet watch resumes after its start was compacted");
-        keys.onEvents(events);
-      } else if (this.#isResumable) {
-        world.fail("watch", `The quiet watch is told revision ${revision}, and has not asked`);
-      } else keys.onProgress(revision);
+        continue;
+      }
+      check.watch(events.length > 0 || !this.#isResumable, `It is told ${revision} unasked`);
+      if (events.length > 0 && isOld) {
+        world.hit("a quiet watch resumes after its start was compacted");
+      }
+      for (const message of messagesOf(response)) {
+        // A watch that resumes at its creation also gets the events of that revision.
+        const isOfCreation = message.revision === keys.next && keys.next === keys.checker!.revision;
+        if (!isOfCreation) keys.checker!.onMessage(message);
+      }
+      keys.next = keys.checker!.revision + 1;
     }
   }
 
   #onCanceled({ compactRevision }: EtcdResponse): void {
     const { world, store } = this.#site;
-    // A restore raises the floor above its own revision.
-    const isBelowFloor = this.#keys.next === store.restoredRevision;
-    if (this.#isResumable && !isBelowFloor && this.#keys.isQuietBefore(compactRevision)) {
-      world.fail(
-        "watch",
-        `The quiet watch cannot resume at ${this.#keys.next}, and missed nothing`,
+    const { next, doubts, matches } = this.#keys;
+    const mayHaveMissed = doubts > 0 ||
+      this.#ledger.changes(matches).some(({ revision }) =>
+        next < revision && revision < compactRevision
       );
-    }
+    // A restore raises the floor above its own revision.
+    const hasCause = mayHaveMissed || !this.#isResumable || next === store.restoredRevision;
+    check.watch(hasCause, `It cannot resume at ${next}, and missed nothing`);
     world.hit("a quiet watch ends since its events were compacted");
     this.#keys = this.#newKeys();
   }
@@ -109,49 +134,52 @@ export class QuietWatch {
   async #write(): Promise<void> {
     const { process, dice } = this.#program;
     while (!this.#isDraining) {
-      const user = this.#drawUser();
-      if (dice.chance(0.3)) await this.#fillHistory(user);
-      else await this.#change(user);
+      const client = new EtcdClient(this.#atAnyNode());
+      await (dice.chance(0.3) ? this.#fillHistory(client) : this.#change(client)).catch(
+        this.#onError,
+      );
       await process.wait(dice.logUniform(100, 2_500));
     }
   }
 
-  async #change(user: EtcdUser): Promise<void> {
+  async #change(client: EtcdClient): Promise<void> {
     const { dice } = this.#program;
-    const kind = dice.pick(
-      ["put", "put", "put", "delete", "delete", "delete", "expiring"] as const,
-    )!;
-    const key = `${this.#keys.prefix}${dice.pick(["a", "b"])}`;
-    const change = this.#keys.begin({ expires: kind === "expiring" });
-    const request = { user, what: `${kind} ${key}`, isWrite: true };
-    const result = await attempt(this.#site, request, () => {
-      if (kind === "delete") return user.client.delete(key);
-      return kind === "put" ? user.client.put(key, 0) : user.client.putExpiring(key);
-    });
-    if (!(result instanceof Failure)) change.revision = result;
+    const keys = this.#keys;
+    const key = `${keys.prefix}${dice.pick(["a", "b"])}`;
+    const value = ++this.#count;
+    keys.doubts++;
+    if (dice.chance(0.15)) {
+      await this.#ledger.write(
+        [{ key, value, ttlMs: 1_000 }],
+        () => client.putExpiring(key, value),
+      );
+      return;
+    }
+    if (dice.chance(0.5)) await this.#ledger.write([{ key }], () => client.delete(key));
+    else await this.#ledger.write([{ key, value }], () => client.put(key, value));
+    keys.doubts--;
   }
 
   /** Writes more revisions than the history keeps. */
-  async #fillHistory(user: EtcdUser): Promise<void> {
+  async #fillHistory(client: EtcdClient): Promise<void> {
     const length = 1.25 * this.#site.plan.historyRevisions!;
-    const put = () => user.client.put(`${this.#prefix}other`, 0);
-    const request = { user, what: `${length} puts`, isWrite: true };
-    await attempt(this.#site, request, () => Promise.all(Array.from({ length }, put)));
+    await Promise.all(Array.from({ length }, () => client.put("own/busy", 0)));
   }
 
-  #newKeys(): WatchedKeys {
-    return new WatchedKeys(this.#site.world, `${this.#prefix}${this.#restarts++}/`);
+  #newKeys(): Keys {
+    const prefix = `data/quiet/${++this.#count}/`;
+    return { prefix, matches: (key) => key.startsWith(prefix), next: 0, doubts: 0 };
   }
 
-  #drawUser(): EtcdUser {
-    const endpoints = [this.#program.dice.pick([...this.#site.machines])!.url];
-    const program = { ...this.#program, endpoints };
-    return { name: "the quiet watcher", client: new EtcdClient(program), program };
+  #atAnyNode(): Program {
+    return {
+      ...this.#program,
+      endpoints: [this.#program.dice.pick([...this.#site.machines])!.url],
+    };
   }
-}
 
-interface EtcdUser extends User {
-  readonly client: EtcdClient;
+  readonly #onError = (error: unknown): void =>
+    judgeError(this.#site, error, { who: "the quiet watch", rule: "watch" });
 }
 
 /** The time after the last fault in which it must have been told. */

@@ -1,14 +1,15 @@
 // Programs that stay through storms and disasters. Each writes one key after the other, and must change
 // its store only when the old one has ended.
 
+import { type Client, connect } from "@raftkv/client";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { type Operator, orFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { Site } from "../site/site.ts";
 import { Process } from "../world/process.ts";
-import { nativeClient } from "./native_client.ts";
-import { attemptAnywhere, type User } from "./request.ts";
-import { Failure } from "./store_client.ts";
+import { connectOptionsOf } from "./native_client.ts";
+import { Failure, type Program } from "./store_client.ts";
+import { judgeError } from "./virtual_user.ts";
 
 /** An acknowledged write. */
 interface Write {
@@ -16,7 +17,14 @@ interface Write {
   readonly startMs: number;
 }
 
-interface Resident extends User {
+interface Resident {
+  readonly name: string;
+  readonly client: Client;
+  readonly program: Program;
+  /** Whether a later store runs at an endpoint that was no member when it began. */
+  readonly seesUnknownStore: () => boolean;
+  /** Whether it has got a response before it met any stray node, and so began with the right store. */
+  hasBegunRight?: boolean;
   last: Write | null;
 }
 
@@ -85,19 +93,19 @@ export class Residents {
   }
 
   #connect(transport: "HTTP" | "WebSocket"): Resident {
-    const { world, network, machines, store } = this.#site;
+    const { world, network, machines, store, application: { token } } = this.#site;
     const name = `resident ${++this.#count} (${transport})`;
     const dice = world.diceFor(name);
     const endpoints = dice.shuffled(machines).map(({ url }) => url);
     const process = new Process(world, "10.1.1.1");
-    const program = { network, process, dice, endpoints, timeoutMs: 3_000 };
+    const program = { network, process, dice, endpoints, token, timeoutMs: 3_000 };
     const listed = new Set(store.configurations.committed.members.map(({ url }) => url));
     const seesUnknownStore = () =>
       this.#site.store !== store &&
       [...machines].some(({ url, run }) =>
         run?.node && endpoints.includes(url) && !listed.has(url)
       );
-    const client = nativeClient(program, transport);
+    const client = connect(connectOptionsOf(program, transport));
     const resident = { name, program, client, last: null, seesUnknownStore };
     this.#present.set(transport, resident);
     return resident;
@@ -107,10 +115,18 @@ export class Residents {
     const site = this.#site;
     const key = `resident/${++this.#count}`;
     const write = { key, startMs: site.world.nowMs };
-    const request = { user, what: `put ${key}` };
-    if (await attemptAnywhere(site, request, () => user.client.put(key, 1)) instanceof Failure) {
-      return;
+    const result = await orFailure(user.client.put(key, 1));
+    const strays = site.straysMetBy(user.program.process);
+    if (result instanceof Failure) {
+      const seesStray = strays.some(({ seenMs }) =>
+        !user.hasBegunRight || seenMs > write.startMs - STRAY_MEMORY_MS
+      );
+      if (result.code === "different_clusters" && (seesStray || user.seesUnknownStore())) return;
+      if (result.code === "idempotency_key_reused" && site.hasLookalikeLogs) return;
+      return judgeError(site, result, { who: user.name, rule: "oneStore" });
     }
+    site.world.note(`${user.name} put ${key}: ${result.revision}`);
+    user.hasBegunRight ||= strays.length === 0;
     if (site.strays.length > 0) await this.#checkSameStore(user, write);
     user.last = write;
   }
@@ -166,3 +182,6 @@ const OBSERVE_MS = 20;
 
 /** The time in which a client must reach the only store, although some of its endpoints are silent. */
 const FOLLOW_MS_MAX = 30_000;
+
+/** The time for which a client may refuse requests after the end of a stray node that it has met. */
+const STRAY_MEMORY_MS = 5_000;

@@ -1,6 +1,6 @@
 // The requests of the workload to a client, whichever interface it speaks.
 
-import type { Outcome, Timers } from "@raftkv/client";
+import type { Outcome, StoredEntry, Timers, Value } from "@raftkv/client";
 import type { Dice } from "../world/dice.ts";
 import type { Network } from "../world/network.ts";
 import type { Process } from "../world/process.ts";
@@ -9,27 +9,40 @@ import type { Process } from "../world/process.ts";
 export interface Entry {
   readonly key: string;
   readonly value: number;
-  /** The number of writes that the key has had. */
-  readonly version: number;
+  /** The number of writes that the key has had. Deno KV does not tell it. */
+  readonly version?: number;
   /** The revision of the last one. */
   readonly revision: number;
 }
 
-/** The keys of HTTP, WebSocket and etcd, or those of a database of Deno KV. */
-export type Keyspace = "keys" | "deno_kv";
+/** The number of keys that a read has shown at a revision. */
+export interface Count {
+  readonly count: number;
+  readonly revision: number;
+}
 
 /** The consistency of a read. */
 export type Consistency = "linearizable" | "stale";
 
-/** A message of a watch: where it starts, a key that was written, or a revision up to which it has had all. */
+/** An event of a watch. A deletion has the version 0. */
+export interface WatchedChange {
+  readonly kind: "change";
+  readonly key: string;
+  readonly value: Value;
+  readonly version: number;
+  readonly revision: number;
+}
+
+/** A message of a watch: where it starts, a revision up to which it has had all events, or an event. */
 export type WatchMessage =
-  | { readonly kind: "start" | "progress"; readonly revision: number }
-  | { readonly kind: "put"; readonly key: string; readonly revision: number };
+  | { readonly kind: "start"; readonly revision: number; readonly entries?: readonly StoredEntry[] }
+  | { readonly kind: "progress"; readonly revision: number }
+  | WatchedChange;
 
 /** A client. Its requests reject with a {@linkcode Failure}, or with the client's own `KvError`. */
 export interface StoreClient {
-  readonly name: string;
-  readonly keyspace: Keyspace;
+  /** Returns the name of a key in the store, if that is another. */
+  readonly storeKeyOf?: ((key: string) => string) | undefined;
   /** Whether it sends each request once, and so shows what the node has answered. */
   readonly isPlain: boolean;
   /** Writes a key, and returns the revision. */
@@ -37,11 +50,29 @@ export interface StoreClient {
   /** Reads a key linearizably. */
   get(key: string): Promise<Entry | null>;
   /** Counts the keys with a prefix, and returns the revision at which it did. */
-  count?(prefix: string, consistency: Consistency): Promise<{ count: number; revision: number }>;
-  /** Watches a prefix from now on. After a compaction it starts again or ends. */
-  watch?(prefix: string, signal: AbortSignal): AsyncGenerator<WatchMessage>;
-  /** Waits for a lock, and calls `work` with a write that succeeds only while it holds the lock. */
-  withLock?(work: (write: () => Promise<FencedWrite | null>) => Promise<void>): Promise<void>;
+  readonly count?: ((prefix: string, consistency: Consistency) => Promise<Count>) | undefined;
+  /** Watches a prefix from now on, until the signal aborts. After a compaction it starts again or ends. */
+  readonly watch?:
+    | ((prefix: string, signal: AbortSignal) => AsyncGenerator<WatchMessage>)
+    | undefined;
+  /** Waits for the lock of its protocol, and holds it during `work`. */
+  readonly withLock?:
+    | ((options: LockOptions, work: (hold: Hold) => Promise<void>) => Promise<void>)
+    | undefined;
+}
+
+/** The seconds for which a lock outlives its holder, and the longest wait for it. */
+export interface LockOptions {
+  readonly ttl: number;
+  readonly timeoutMs: number;
+}
+
+/** A lock that a client has got. */
+export interface Hold {
+  /** Whether the client believes that it still has the lock, if it keeps track of that. */
+  isHeld?(): boolean;
+  /** Writes a key. Returns null if the store refuses, because the lock is lost. */
+  put(key: string, value: number): Promise<FencedWrite | null>;
 }
 
 /** A write under a lock. */
@@ -93,11 +124,11 @@ export function timersOf(process: Process): Timers {
 
 /** Runs a request of a plain client, which gives up a while after the node should have answered. */
 export async function withDeadline<T>(
-  { process, timeoutMs }: Program,
+  { timers, timeoutMs }: { readonly timers: Timers; readonly timeoutMs: number },
   request: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const late = new AbortController();
-  const cancel = process.after(
+  const cancel = timers.after(
     timeoutMs + LATE_MS,
     () => late.abort(new Error("No response in time")),
   );

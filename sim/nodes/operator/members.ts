@@ -60,18 +60,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
     share: 0.7,
     async run(job) {
       const old = job.take("lose");
-      if (old === undefined) return;
-      dismiss(job, old);
-      if (job.dice.chance(0.25)) {
-        old.isEnabled = false;
-        old.cutPower();
-      }
-      const machine = await join(job, { replaces: old.nodeId! });
-      job.site.members.delete(old);
-      job.site.members.add(machine);
-      job.machines.delete(machine);
-      job.site.world.hit("a member is replaced");
-      await retireAfterExit(job, old);
+      if (old !== undefined) await replace(job, old);
     },
   },
   {
@@ -162,6 +151,21 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
 export async function grow(job: Job): Promise<void> {
   const { members, plan } = job.site;
   for (let count = 0; count < plan.joiners; count++) members.add(await join(job, {}));
+}
+
+/** Replaces a member by a new machine. */
+export async function replace(job: Job, old: Machine): Promise<void> {
+  dismiss(job, old);
+  if (job.dice.chance(0.25)) {
+    old.isEnabled = false;
+    old.cutPower();
+  }
+  const machine = await join(job, { replaces: old.nodeId! });
+  job.site.members.delete(old);
+  job.site.members.add(machine);
+  job.machines.delete(machine);
+  job.site.world.hit("a member is replaced");
+  await retireAfterExit(job, old);
 }
 
 function moveTo(machine: Machine, address: string): void {

@@ -6,7 +6,7 @@
 import { type Client, connect, KvError } from "@raftkv/client";
 import type { MembersAnswer } from "@raftkv/core/api";
 import { connectOptionsOf } from "../clients/native_client.ts";
-import { PlainClient } from "../clients/plain_client.ts";
+import { type PlainClient, plainClientOf } from "../clients/plain_client.ts";
 import { Failure, type Program } from "../clients/store_client.ts";
 import type { Happening } from "../plan.ts";
 import type { Machine } from "../site/machine.ts";
@@ -78,7 +78,7 @@ export class Operator {
 
   /** Returns a client that talks to one machine. */
   curl({ url }: Machine, timeoutMs = COMMAND_MS): PlainClient {
-    return new PlainClient(this.programFor([url], timeoutMs));
+    return plainClientOf(this.programFor([url], timeoutMs));
   }
 
   /** Runs a command against the members. Returns its failure instead of throwing it. */

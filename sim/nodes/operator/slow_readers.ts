@@ -37,9 +37,10 @@ async function begin(
   { operator }: Job,
   { url }: Machine,
 ): Promise<ReadableStream<Uint8Array> | Failure> {
-  const { network, process } = operator.programFor([url]);
+  const { network, process, token } = operator.programFor([url]);
   const success = Array(COPIES).fill({ request_range: { key: btoa(KEY) } });
-  const init = { method: "POST", body: JSON.stringify({ success }) };
+  const headers = token === undefined ? {} : { authorization: token };
+  const init = { method: "POST", headers, body: JSON.stringify({ success }) };
   const response = await new HttpClient(network, process, "single").fetch(`${url}/v3/kv/txn`, init);
   return response.ok ? response.body! : noResponse(await response.text());
 }

@@ -3,13 +3,14 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Outcome } from "@raftkv/client";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
-import { hasStayedUp, UNAVAILABLE } from "../clients/request.ts";
+import { hasStayedUp } from "../clients/node_checks.ts";
 import { Failure } from "../clients/store_client.ts";
 import { orFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { NodeRun } from "../site/node_run.ts";
 import type { Site } from "../site/site.ts";
 import type { Load } from "../storm.ts";
+import { UNAVAILABLE } from "../workloads/checkers/failures.ts";
 import type { Dice } from "../world/dice.ts";
 import { type Books, feeOf, type Receipt, receiptsOf } from "./bank.ts";
 import type { BankProgram } from "./bank_program.ts";

@@ -24,3 +24,13 @@ export const STORE: Application = {
   // A deletion is a write that a full store takes, too.
   probe: (client) => client.request("DELETE", "/v1/kv/probe").then(() => client.get("probe")),
 };
+
+const ROOT_TOKEN = "the-root-token-of-a-simulated-cluster";
+
+/** `raftkv serve` with a root token, so that every client needs a token. */
+export const GUARDED_STORE: Application = {
+  ...STORE,
+  token: ROOT_TOKEN,
+  start: (machine, options) =>
+    STORE.start(machine, { ...options, config: { ...options.config, rootToken: ROOT_TOKEN } }),
+};

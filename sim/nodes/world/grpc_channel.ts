@@ -19,6 +19,7 @@ export interface GrpcCall {
   readonly message: Uint8Array;
   /** Whether the client leaves its side of the stream open, as for a watch. */
   readonly staysOpen: boolean;
+  readonly token: string | undefined;
   /** The time that the node has; null for no limit. */
   readonly timeoutMs: number | null;
   /** Ends the call and its connection. */
@@ -123,6 +124,7 @@ class Connection {
       ":authority": authority,
       ":path": call.path,
       "content-type": "application/grpc",
+      ...call.token === undefined ? {} : { token: call.token },
       ...call.timeoutMs === null ? {} : { "grpc-timeout": `${call.timeoutMs}m` },
     });
     this.#send({ type: TYPE.headers, flags: END_HEADERS, stream, payload });

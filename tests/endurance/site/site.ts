@@ -9,7 +9,7 @@ import type { ServedNode } from "../../../tools/harness/served_node.ts";
 import { until } from "../../../tools/harness/until.ts";
 import type { Journal } from "../journal.ts";
 import { ElectionChecker } from "../checkers/election_checker.ts";
-import { isAlarming } from "../checkers/failures.ts";
+import { isAlarming } from "../checkers/log_checker.ts";
 import { MemoryChecker } from "../checkers/memory_checker.ts";
 import type { Installation } from "./installation.ts";
 import type { RelayOrder, Slowness } from "./relay_worker.ts";

@@ -3,15 +3,17 @@
 import { assert } from "@std/assert";
 import { KvError } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
-import { digestOf } from "../checkers/ledger.ts";
-import type { Workload } from "../workload.ts";
+import { digestOf } from "../../../sim/nodes/workloads/checkers/ledger.ts";
+import type { Workload } from "../../../sim/nodes/workloads/workload.ts";
+import type { ProcessContext } from "../site/installation.ts";
 
 /** The command line tells the truth about values and outcomes. */
-export const COMMAND_LINE: Workload = {
+export const COMMAND_LINE: Workload<ProcessContext> = {
+  rule: "acknowledged",
   users: 1,
   pauseMs: 4_000,
   create: ({ ledger, installation }) => ({
-    async step({ draw, options: { urls } }) {
+    async step({ draw, options: { connect: { endpoints: urls } } }) {
       const raftkv = async (args: readonly string[], stdin = "") => {
         const end = await installation.raftkv([...args, "--json"], { urls, stdin });
         const output = end.stdout || end.stderr;

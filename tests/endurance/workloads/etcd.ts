@@ -12,10 +12,15 @@ import {
 } from "../../support/etcd/client.ts";
 import { Gateway } from "../../support/etcd/gateway.ts";
 import { GrpcClient } from "../../support/etcd/grpc.ts";
-import { unanswered } from "../checkers/failures.ts";
-import { type Contents, digestOf, type Ledger } from "../checkers/ledger.ts";
-import type { Draw } from "../draw.ts";
-import type { Workload } from "../workload.ts";
+import { noResponse } from "../../../sim/nodes/clients/store_client.ts";
+import {
+  type Contents,
+  digestOf,
+  type Ledger,
+} from "../../../sim/nodes/workloads/checkers/ledger.ts";
+import type { Draw } from "../../../sim/nodes/workloads/draw.ts";
+import type { Workload } from "../../../sim/nodes/workloads/workload.ts";
+import type { ProcessContext } from "../site/installation.ts";
 
 const FOLDER = "data/etcd/";
 /** The first one is longer than the native API allows. */
@@ -25,13 +30,14 @@ const VALUE_BYTES_MAX = 1_500_000;
 const TRANSIENT = /^(?:1 |4 |8 .*too many requests|13 Received RST_STREAM|14 )/;
 
 /** The native API finds what they write, when the ledger is compared. */
-export const ETCD: Workload = {
+export const ETCD: Workload<ProcessContext> = {
+  rule: "serializable",
   users: 2,
   pauseMs: 900,
-  create: ({ ledger }) => ({
-    async step({ draw, options: { urls, ca, token } }) {
+  create: ({ ledger, installation: { ca } }) => ({
+    async step({ draw, options: { connect: { endpoints, token = "" } } }) {
       const Client = draw.chance(0.7) ? GrpcClient : Gateway;
-      using client = new Client(draw.pick(urls), { token, tls: { ca } });
+      using client = new Client(draw.pick(endpoints), { token, tls: { ca } });
       await (draw.chance(0.8) ? update(client, { ledger, draw }) : holdLease(client, draw));
     },
   }),
@@ -80,13 +86,13 @@ async function holdLease(client: EtcdClient, draw: Draw): Promise<void> {
 
 /** Returns a response, or throws what the checker of failures knows. */
 async function succeeded(call: Promise<Reply | null>): Promise<Reply> {
-  const reply = await call.catch((error) => Promise.reject(unanswered(error)));
-  if (reply === null) throw unanswered("A stream has ended");
+  const reply = await call.catch((error) => Promise.reject(noResponse(error)));
+  if (reply === null) throw noResponse("A stream has ended");
   // The gateway wraps the failure of a stream.
   const { code, message } = typeof reply.error === "object" ? reply.error as Reply : reply;
   if (message === undefined) return reply;
   assert(TRANSIENT.test(`${code} ${message}`), `${code} ${message}`);
-  throw unanswered(message);
+  throw noResponse(message);
 }
 
 function contentsOf(kvs: readonly KeyValue[]): Contents {

@@ -4,8 +4,6 @@ import { assertEquals } from "@std/assert";
 import { configurationOf, type NodeId, type NodeStatus } from "@raftkv/core/raft";
 import { checkRestored } from "../../../sim/nodes/checks/agreement.ts";
 import { BACKUPS, BackupShelf } from "../../../sim/nodes/checks/backup_shelf.ts";
-import { Ledger } from "../../../sim/nodes/clients/ledger.ts";
-import { Registers } from "../../../sim/nodes/clients/registers.ts";
 import type { Entry } from "../../../sim/nodes/clients/store_client.ts";
 import { type Rule, RULES } from "../../../sim/nodes/rules.ts";
 import { Store } from "../../../sim/nodes/site/store.ts";
@@ -20,70 +18,12 @@ function assertBreaks(rule: Rule | null, act: (world: World) => void): void {
 
 const STORED: Entry = { key: "k0", value: 0, version: 1, revision: 5 };
 
-/** Judges one write, and whatever `tell` adds, against a final state. */
-function judged(end: number | "unknown" | "not_applied", keys: Entry[], tell = (_: Ledger) => {}) {
-  return (world: World) => {
-    const ledger = new Ledger(world, "k");
-    ledger.begin("a client", "keys").end = end;
-    tell(ledger);
-    ledger.judge({ keys, deno_kv: [] });
-  };
-}
-
-Deno.test("the ledger accepts true outcomes", () => {
-  assertBreaks(null, judged(5, [STORED]));
-  assertBreaks(null, judged("not_applied", []));
-  for (const keys of [[], [STORED]]) assertBreaks(null, judged("unknown", keys));
-});
-
-Deno.test("the ledger finds a write that is lost, moved, repeated or stored after a refusal", () => {
-  assertBreaks("acknowledged", judged(5, []));
-  assertBreaks("acknowledged", judged(4, [STORED]));
-  assertBreaks("exactlyOnce", judged("unknown", [{ ...STORED, version: 2 }]));
-  assertBreaks("phantom", judged("not_applied", [STORED]));
-});
-
-Deno.test("the ledger finds a write that is gone or moved after a read, and a key without a write", () => {
-  const afterRead = (keys: Entry[]) => (world: World) => {
-    const ledger = new Ledger(world, "k");
-    ledger.begin("a client", "keys").readRevision = STORED.revision;
-    ledger.judge({ keys, deno_kv: [] });
-  };
-  assertBreaks(null, afterRead([STORED]));
-  assertBreaks("fresh", afterRead([]));
-  assertBreaks("fresh", afterRead([{ ...STORED, revision: 6 }]));
-  assertBreaks("phantom", judged(5, [STORED, { ...STORED, key: "k1" }]));
-});
-
-Deno.test("the ledger finds a count or an event that its revision does not explain", () => {
-  const count = { by: "a client", revision: 5, count: 0 };
-  assertBreaks("serializable", judged(5, [STORED], ({ counts }) => counts.push(count)));
-  const watch = { by: "a client", startRevision: 5, events: [STORED], progress: [] };
-  assertBreaks("watch", judged(5, [STORED], ({ watches }) => watches.push(watch)));
-  const progress = [{ revision: STORED.revision, count: 0 }];
-  const early = { ...watch, startRevision: 0, events: [], progress };
-  assertBreaks("watch", judged(5, [STORED], ({ watches }) => watches.push(early)));
-});
-
-Deno.test("a register finds a read of a value that was overwritten before it", () => {
-  assertBreaks("serializable", (world) => {
-    const registers = new Registers(world);
-    const [first] = [1, 2].map(() => {
-      const { value, end } = registers.begin("r", { client: "a", isWrite: true });
-      end({ kind: "answered", answer: value });
-      return value;
-    });
-    registers.begin("r", { client: "b", isWrite: false }).end({ kind: "answered", answer: first! });
-    registers.judge();
-  });
-});
-
 Deno.test("a restored store must have the entries up to its revision, and no later one", () => {
   const later = { ...STORED, key: "k1", revision: 6 };
   const restored = (keys: Entry[]) => (world: World) =>
     checkRestored(world, {
-      before: { keys: [STORED, later], deno_kv: [] },
-      after: { keys, deno_kv: [] },
+      before: [STORED, later],
+      after: keys,
       revision: 5,
     });
   assertBreaks(null, restored([STORED]));

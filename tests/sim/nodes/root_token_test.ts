@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import type { DiffAnswer } from "@raftkv/core/api";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
-import { PlainClient } from "../../../sim/nodes/clients/plain_client.ts";
+import { plainClientOf } from "../../../sim/nodes/clients/plain_client.ts";
 import { Failure } from "../../../sim/nodes/clients/store_client.ts";
 import { Operator } from "../../../sim/nodes/operator/operator.ts";
 import { planOf } from "../../../sim/nodes/run.ts";
@@ -64,7 +64,7 @@ Deno.test("a new cluster closes although a partition holds its version back", as
     await startApart(site, SETTLE_MS);
     const { url, run } = site.leader!;
     if (run!.node!.service.clusterVersion < STATE_VERSIONS.deadlines) heldBack++;
-    const stranger = new PlainClient({ ...new Operator(site).programFor([url]), token: undefined });
+    const stranger = plainClientOf({ ...new Operator(site).programFor([url]), token: undefined });
     const failure = await assertRejects(() => stranger.get("a"), Failure);
     assertEquals(failure.code, "unauthenticated");
   });

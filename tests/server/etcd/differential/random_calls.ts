@@ -1,6 +1,6 @@
 // Seeded calls with every option, on so few keys and leases that they meet each other.
 
-import type { Draw } from "../../../endurance/draw.ts";
+import type { Draw } from "../../../../sim/nodes/workloads/draw.ts";
 import type { Method, Request } from "../../../support/etcd/client.ts";
 import type { WatchOptions } from "./watches.ts";
 

@@ -4,7 +4,7 @@
 
 import { assertEquals } from "@std/assert";
 import { parseArgs } from "@std/cli/parse-args";
-import { Draw } from "../../../endurance/draw.ts";
+import { Draw } from "../../../../sim/nodes/workloads/draw.ts";
 import { ALL_KEYS } from "../../../support/etcd/client.ts";
 import { ETCD } from "../../../support/etcd/servers.ts";
 import { needs } from "../../../support/needs.ts";

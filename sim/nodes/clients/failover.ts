@@ -1,0 +1,67 @@
+// Lets the specialists live through a storm, and then takes away the nodes that they began with.
+//
+// A program could have learned of a member if it has made progress beside it for `LEARN_MS`, without a
+// fault. It owes progress as long as one such member, or one of its endpoints, is in the serving majority.
+
+import { replace } from "../operator/members.ts";
+import type { Happening } from "../plan.ts";
+import type { Storm } from "../storm.ts";
+import { LEARN_MS, Specialists } from "../workloads/specialists.ts";
+import type { VirtualLoad } from "./load.ts";
+import { judgeError, type VirtualUser } from "./virtual_user.ts";
+
+/** The two ways in which their nodes go. */
+export const FAILOVERS: readonly Happening[] = [
+  {
+    name: "failover",
+    what: "programs with one kind of call live through the storm, and then lose their first node",
+    share: 0.12,
+  },
+  {
+    name: "turnover",
+    what: "such programs go on while all members are replaced one by one",
+    share: 0.04,
+  },
+];
+
+/** Starts the programs. Returns their check, which follows the storm. */
+export async function startSpecialists(
+  storm: Storm,
+  load: VirtualLoad,
+): Promise<() => Promise<void>> {
+  const { site } = storm.operator;
+  const { world, plan, members } = site;
+  const dice = world.diceFor("specialists");
+  const founders = dice.shuffled(members);
+  const urls = founders.map(({ url }) => url);
+  const specialists = new Specialists<VirtualUser>(
+    () =>
+      load.createUser({ endpoints: dice.chance(0.8) ? urls.slice(0, 1) : urls, discover: true }),
+    (error) => judgeError(site, error, { who: "a specialist", rule: "failover" }),
+  );
+  const probe = () =>
+    storm.finish("probe", (job) => load.asRoot(job, "failover", (root) => specialists.probe(root)));
+  await probe();
+  return async () => {
+    const isKnown = [...members].some(({ url }) => urls.includes(url));
+    for (const [call, user] of specialists.users) {
+      if (!isKnown) user.kill();
+      if (!user.program.process.isAlive) specialists.users.delete(call);
+    }
+    await probe();
+    const isTurnover = plan.faults.includes("turnover");
+    const inTurn = [...new Set([...founders, ...members])].filter((each) => members.has(each));
+    for (const old of members.size < 3 ? [] : inTurn.slice(0, isTurnover ? Infinity : 1)) {
+      await world.sleep(LEARN_MS);
+      if (isTurnover) await storm.finish("turnover", (job) => replace(job, old));
+      else if (dice.chance(0.5)) old.kill();
+      else old.cutPower();
+      await probe();
+      if (specialists.users.size > 0) {
+        world.hit("a program with one kind of call outlives its node");
+      }
+    }
+    for (const user of specialists.users.values()) user.kill();
+    site.calm();
+  };
+}

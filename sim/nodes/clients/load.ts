@@ -1,0 +1,215 @@
+// Runs the workloads on virtual nodes. Steps begin at random times, whether or not earlier ones have ended.
+
+import type { Job } from "../operator/operator.ts";
+import type { Happening } from "../plan.ts";
+import type { Rule } from "../rules.ts";
+import type { Site } from "../site/site.ts";
+import type { Load } from "../storm.ts";
+import { Ledger } from "../workloads/checkers/ledger.ts";
+import {
+  compareWithLedger,
+  createToken,
+  LEDGER_PREFIXES,
+  OWN_PREFIXES,
+  type Scenario,
+  type Workload,
+} from "../workloads/workload.ts";
+import { WORKLOADS } from "../workloads/workloads.ts";
+import type { Dice } from "../world/dice.ts";
+import { destinationOf, hasStayedUp } from "./node_checks.ts";
+import { QuietWatch } from "./quiet_watch.ts";
+import { judgeError, VirtualUser, type VirtualUserOptions } from "./virtual_user.ts";
+
+/** The workloads of every run. The others are left out of most, so that each gets enough steps. */
+const ALWAYS: readonly string[] = ["numbers", "locks"];
+
+/** The workloads that a plan may have. With `access`, all clients need tokens. */
+export const OPTIONAL_WORKLOADS: readonly Happening[] = Object.keys(WORKLOADS)
+  .filter((name) => !ALWAYS.includes(name))
+  .map((name) => ({
+    name,
+    what: "clients also run this workload",
+    share: name === "access" || name === "queues" ? 0.25 : 0.08,
+  }));
+
+/** One program of each row runs at a time. */
+const ROWS = ["native", "native", "plain", "plain", "etcd", "denoKv"] as const;
+
+/** The mean number of steps after which a program gives way to a new one, with present addresses. */
+const STEPS_OF_A_PROGRAM = 12;
+
+/** The share of the steps that each workload but `numbers` gets. */
+const STEP_SHARE = 0.07;
+
+/** The time in which a request ends by its own timeout, even if its node is gone. */
+const REQUEST_MS_MAX = 7_000;
+
+interface Running extends Workload {
+  readonly name: string;
+  readonly scenario: Scenario;
+}
+
+interface Step {
+  readonly what: string;
+  readonly workload: Running;
+  /** Whether it still has to end. */
+  readonly isOwed: () => boolean;
+}
+
+/** The programs that use one store. */
+export class VirtualLoad implements Load {
+  readonly ledger: Ledger;
+  /** The number of steps that have succeeded. */
+  answered = 0;
+  readonly #site: Site;
+  readonly #name: string;
+  readonly #dice: Dice;
+  readonly #workloads: readonly Running[];
+  readonly #users: VirtualUser[] = [];
+  readonly #rows: (VirtualUser | undefined)[] = [];
+  readonly #steps = new Set<Step>();
+  #quietWatch: QuietWatch | null = null;
+  #token: string | undefined;
+  #userCount = 0;
+
+  /** @param name A word that no other load of the run has. */
+  constructor(site: Site, name: string) {
+    const { world, plan: { faults } } = site;
+    this.#site = site;
+    this.#name = name;
+    this.#dice = world.diceFor(`load ${name}`);
+    const hasWrongClocks = faults.includes("wrong-clock");
+    // A key expires by the clock of its leader, which may run 2 % fast.
+    this.ledger = new Ledger(() => world.nowMs * (hasWrongClocks ? 1.02 : 1));
+    const context = {
+      ledger: this.ledger,
+      mayBeFull: faults.includes("quota") || faults.includes("full-disk"),
+      dateErrorMs: hasWrongClocks ? Infinity : 200,
+    };
+    this.#workloads = Object.entries(WORKLOADS)
+      .filter(([name]) => ALWAYS.includes(name) || faults.includes(name))
+      .map(([name, workload]) => ({ ...workload, name, scenario: workload.create(context) }));
+  }
+
+  get open(): ReadonlySet<Step> {
+    return new Set(this.#steps.values().filter(({ isOwed }) => isOwed()));
+  }
+
+  /** Creates the token of the programs, and deletes what an earlier load has left in a restored store. */
+  async prepare(job: Job): Promise<void> {
+    const { application, plan, world } = this.#site;
+    await this.asRoot(job, "exception", async (root) => {
+      if (application.token !== undefined) this.#token = await createToken(root);
+      if (this.#name === "first") return;
+      for (const prefix of [...LEDGER_PREFIXES, ...OWN_PREFIXES]) {
+        await root.kv.deletePrefix(prefix);
+      }
+    });
+    if (plan.historyRevisions === null) return;
+    const { program } = this.#addUser({ protocol: "etcd", discover: true });
+    const watch = this.#quietWatch = new QuietWatch(this.#site, { program, ledger: this.ledger });
+    world.spawn(() => watch.run());
+  }
+
+  /** Lets a random program take a step of a random workload. */
+  async act(): Promise<void> {
+    const site = this.#site;
+    const workload = this.#drawWorkload();
+    const user = workload.isRoot
+      ? this.#addUser({ token: site.application.token })
+      : this.#drawUser();
+    const who = `${user.name} ${workload.name}`;
+    const what = `${who}, begun at ${site.world.nowMs} ms`;
+    const step = { what, workload, isOwed: this.#debtOf(user) };
+    this.#steps.add(step);
+    await workload.scenario.step(user)
+      .then(() => this.answered++, (error) => judgeError(site, error, { ...workload, who }));
+    this.#steps.delete(step);
+  }
+
+  endWatches(): void {
+    this.#site.world.spawn(async () => await this.#quietWatch?.drain());
+  }
+
+  /** Ends the programs. */
+  end(): void {
+    for (const user of this.#users) user.kill();
+  }
+
+  /** Checks all that the programs were told against the final state. */
+  async judge(job: Job): Promise<void> {
+    const { ledger } = this;
+    const isForeign = (key: string) => !LEDGER_PREFIXES.some((prefix) => key.startsWith(prefix));
+    await this.asRoot(job, "acknowledged", async ({ kv }) => {
+      const contents = await compareWithLedger(kv, ledger, { isForeign });
+      for (const mark of ledger.marks()) this.#site.world.hit(mark);
+      ledger.settle(contents);
+    });
+    for (const { rule, scenario } of this.#workloads) {
+      if (scenario.verify) await this.asRoot(job, rule, (root) => scenario.verify!(root));
+    }
+  }
+
+  /** Repeats work at the members until it succeeds. A failed assertion breaks `rule`. */
+  async asRoot(job: Job, rule: Rule, work: (root: VirtualUser) => Promise<void>): Promise<void> {
+    const site = this.#site;
+    const endpoints = [...site.members].map(({ url }) => url);
+    const root = this.createUser({ endpoints, token: site.application.token, timeoutMs: 5_000 });
+    await job.retry(`a check of "${rule}"`, () =>
+      work(root).catch((error) => {
+        judgeError(site, error, { who: root.name, rule });
+        throw error;
+      }));
+    root.kill();
+  }
+
+  /** Starts a program, and draws the options that are not given. The caller ends it. */
+  createUser(options: Partial<VirtualUserOptions>): VirtualUser {
+    const dice = this.#dice;
+    const urls = dice.shuffled(this.#site.machines).map(({ url }) => url);
+    const isPlain = options.protocol === "plain" || options.protocol === "etcd";
+    const endpoints = isPlain || dice.chance(0.5) ? urls.slice(0, 1) : urls;
+    return new VirtualUser(this.#site, {
+      name: `${this.#name} ${++this.#userCount}`,
+      protocol: "native",
+      endpoints,
+      discover: dice.chance(endpoints.length === 1 ? 0.3 : 0.8),
+      token: this.#token,
+      timeoutMs: Math.round(dice.logUniform(800, 5_000)),
+      ...options,
+    });
+  }
+
+  #addUser(options: Partial<VirtualUserOptions>): VirtualUser {
+    const user = this.createUser(options);
+    this.#users.push(user);
+    return user;
+  }
+
+  #drawWorkload(): Running {
+    const [numbers, ...others] = this.#workloads;
+    const drawn = others.find(() => this.#dice.chance(STEP_SHARE));
+    const { length } = [...this.open].filter(({ workload }) => workload === drawn);
+    return drawn !== undefined && length < drawn.users ? drawn : numbers!;
+  }
+
+  #drawUser(): VirtualUser {
+    const row = Math.floor(this.#dice.between(0, ROWS.length));
+    const known = this.#rows[row];
+    if (known?.program.process.isAlive && !this.#dice.chance(1 / STEPS_OF_A_PROGRAM)) return known;
+    return this.#rows[row] = this.#addUser({ protocol: ROWS[row]! });
+  }
+
+  /** Returns whether a step that begins now has to end. A watch waits for ever if it knows no member. */
+  #debtOf({ client, program }: VirtualUser): () => boolean {
+    const site = this.#site;
+    const endMs = site.world.nowMs + REQUEST_MS_MAX;
+    const destination = destinationOf(site, program);
+    // A plain client may not notice that its node is gone.
+    const hasNode = () =>
+      client.isPlain
+        ? destination !== null && hasStayedUp(site, destination)
+        : [...site.members].some(({ url }) => program.endpoints.includes(url));
+    return () => program.process.isAlive && (site.world.nowMs < endMs || hasNode());
+  }
+}

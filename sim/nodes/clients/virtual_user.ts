@@ -1,0 +1,106 @@
+// A user of the workloads in a virtual process.
+
+import { AssertionError } from "@std/assert";
+import type { Rule } from "../rules.ts";
+import type { Site } from "../site/site.ts";
+import { BrokenRule, isExpected, isFailure } from "../workloads/checkers/failures.ts";
+import { Draw } from "../workloads/draw.ts";
+import { PROTOCOLS, User } from "../workloads/user.ts";
+import { HttpClient } from "../world/fetch.ts";
+import { Process } from "../world/process.ts";
+import { stackOf } from "../world/world.ts";
+import { EtcdClient } from "./etcd_client.ts";
+import { connectOptionsOf } from "./native_client.ts";
+import { withNodeChecks } from "./node_checks.ts";
+import type { Program } from "./store_client.ts";
+
+/** The choices of a program. */
+export interface VirtualUserOptions extends Pick<Program, "endpoints" | "token" | "timeoutMs"> {
+  /** A name that no other user of the run has. */
+  readonly name: string;
+  readonly protocol: keyof typeof PROTOCOLS | "etcd";
+  readonly discover: boolean;
+}
+
+/** The addresses of the machines on which users run. */
+export const USER_ADDRESSES: readonly string[] = ["10.1.0.1", "10.1.0.2", "10.1.0.3"];
+
+/**
+ * A process that never hears another store, since the checkers know only one history. It cannot reach a
+ * stray node, and dies if a node that it has reached turns out to be one. residents.ts meets those nodes.
+ */
+class LoyalProcess extends Process {
+  readonly #site: Site;
+
+  constructor(site: Site, address: string) {
+    super(site.world, address);
+    this.#site = site;
+  }
+
+  override deliver(run: () => void): void {
+    if (this.isAlive && this.#site.straysMetBy(this).length > 0) this.kill({ isPowerCut: false });
+    super.deliver(run);
+  }
+}
+
+/** A program on the virtual network. Its keys, values and bursts are small, so that a run stays fast. */
+export class VirtualUser extends User {
+  readonly name: string;
+  readonly program: Program;
+
+  constructor(site: Site, options: VirtualUserOptions) {
+    const { world, network } = site;
+    const { protocol, discover, endpoints } = options;
+    const dice = world.diceFor(options.name);
+    const hosts = endpoints.map((url) => new URL(url).hostname);
+    const transport = dice.pick(["HTTP", "WebSocket"] as const)!;
+    const name = `${options.name} (${protocol === "native" ? transport : protocol} at ${hosts})`;
+    const process = new LoyalProcess(site, dice.pick(USER_ADDRESSES)!);
+    process.mayDial = (to) => {
+      if (!discover && !hosts.includes(to)) world.fail("failover", `${name} discovers ${to}`);
+      return ![...site.machines].some(({ address, isStray }) => isStray && address === to);
+    };
+    const program = { ...options, network, process, dice };
+    super({
+      connect: { ...connectOptionsOf(program, transport), discover },
+      fetch: new HttpClient(network, process, "pooled").fetch,
+      draw: new Draw(Math.floor(dice.between(0, 2 ** 32)), { isSmall: true }),
+      hit: (mark) => world.hit(mark),
+      protocol(user) {
+        const client = protocol === "etcd" ? new EtcdClient(program) : PROTOCOLS[protocol](user);
+        const isPinned = endpoints.length === 1 && (client.isPlain || !discover);
+        return withNodeChecks(client, { site, name, program, isPinned });
+      },
+    });
+    this.name = name;
+    this.program = program;
+  }
+
+  kill(): void {
+    this.program.process.kill({ isPowerCut: false });
+  }
+}
+
+/** Ends the run for an error of a program, unless the faults of the run explain it. */
+export function judgeError(
+  { world, plan }: Site,
+  error: unknown,
+  { who, rule }: { readonly who: string; readonly rule: Rule },
+): void {
+  if (error instanceof BrokenRule) return world.fail(error.rule, `${who}: ${error.message}`);
+  if (!isFailure(error)) {
+    const broken = error instanceof AssertionError ? rule : "exception";
+    return world.fail(broken, `${who}: ${stackOf(error)}`);
+  }
+  const { code, outcome, message } = error;
+  world.note(`${who}: ${code}, ${outcome}`);
+  if (isExpected(error) || plan.faults.includes(CAUSES[code] ?? "")) return;
+  const isRefusal = code === "unauthenticated" || code === "permission_denied";
+  world.fail(isRefusal ? "access" : "exception", `${who}: ${code}: ${message}`);
+}
+
+/** The failures that only one fault or procedure explains. */
+const CAUSES: Readonly<Record<string, string>> = {
+  quota_exceeded: "quota",
+  storage_full: "full-disk",
+};

@@ -1,0 +1,272 @@
+// The record of what clients were told, and the checker of every read.
+//
+// The revision in an acknowledgement orders the writes of a key, so that no search for an order is
+// needed. A write without a known outcome stays open: it may take effect at any later revision,
+// also after writes that began later, until `Ledger.settle` closes it.
+
+import { createHash } from "node:crypto";
+import type { StoredEntry, Value } from "@raftkv/client";
+import type { Mark, Rule } from "../../rules.ts";
+import { BrokenRule, check, isNotApplied } from "./failures.ts";
+
+/** The effect of a write on one key. */
+export interface Change {
+  readonly key: string;
+  /** The new value; a change without one deletes the key. */
+  readonly value?: Value;
+  /** The shortest time that the key lives; it does not expire if not given. */
+  readonly ttlMs?: number;
+}
+
+/** A value as a reader saw it. */
+export interface Version {
+  readonly digest: string;
+  readonly revision: number;
+  /** The number of writes since the key was created, if the protocol tells it. */
+  readonly version?: number;
+}
+
+/** Existing keys and their values. */
+export type Contents = ReadonlyMap<string, Version>;
+
+/** Selects keys. */
+export type Matcher = (key: string) => boolean;
+
+interface Write {
+  /** Null for a deletion. */
+  readonly digest: string | null;
+  readonly expiresAtMs: number;
+  /** The highest revision that a client knew when the write began. */
+  readonly after: number;
+  /** The revision of the acknowledgement, or the reason why there is none. */
+  outcome: number | "open" | "refused";
+  /** The revision at which a reader saw it while no other write could explain that. */
+  seenAt?: number;
+}
+
+interface KeyHistory {
+  readonly writes: Write[];
+  /** The latest revision of the key that a client knows of. No later read may be older. */
+  floor: number;
+  /** The number of its writes that may have taken effect. */
+  versionMax: number;
+}
+
+/** Returns size and hash of a value as the store keeps it. */
+export function digestOf(value: Value): string {
+  const bytes = value instanceof Uint8Array
+    ? value
+    : new TextEncoder().encode(typeof value === "string" ? value : JSON.stringify(value));
+  return `${bytes.length} bytes #${createHash("sha256").update(bytes).digest("hex").slice(0, 12)}`;
+}
+
+/** Returns the contents that the entries of a response show. */
+export function contentsOf(entries: readonly (StoredEntry | null)[]): Contents {
+  return new Map(
+    entries.filter((entry) => entry !== null).map((
+      { key, bytes, modRevision, version },
+    ) => [key, { digest: digestOf(bytes), revision: modRevision, version }]),
+  );
+}
+
+/** All writes since the last settlement. Its methods throw for an answer that they cannot explain. */
+export class Ledger {
+  /** The highest revision that a client knows of. */
+  revision = 0;
+  readonly #histories = new Map<string, KeyHistory>();
+  readonly #lastChecks: (() => void)[] = [];
+  readonly #nowMs: () => number;
+
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs;
+  }
+
+  /** Lets the next write of these changes take effect again, as Deno's own client may. */
+  allowRepetitions(changes: readonly Change[]): void {
+    // A version that two open writes explain binds neither, so they explain any number.
+    for (const change of [...changes, ...changes]) this.#open(change);
+    for (const { key } of changes) this.#historyOf(key).versionMax = Infinity;
+  }
+
+  /** Notes a write and its outcome. `send` returns the revision, or null if it changed nothing. */
+  async write<Revision extends number | null>(
+    changes: readonly Change[],
+    send: () => Promise<Revision>,
+  ): Promise<Revision> {
+    const opened = changes.map((change) => this.#open(change));
+    const close = (outcome: number | null | "refused") => opened.forEach((close) => close(outcome));
+    const revision = await send().catch((error) => {
+      if (isNotApplied(error)) close("refused");
+      throw error;
+    });
+    close(revision);
+    return revision;
+  }
+
+  /** Checks a linearizable read of some keys, or of all keys with a prefix. */
+  async read(
+    selection: readonly string[] | { readonly prefix: string },
+    send: () => Promise<Contents>,
+  ): Promise<Contents> {
+    const keys = "prefix" in selection
+      ? [...this.#histories.keys()].filter((key) => key.startsWith(selection.prefix))
+      : selection;
+    const floors = new Map(keys.map((key) => [key, this.#historyOf(key).floor]));
+    const contents = await send();
+    for (const [key, floor] of floors) this.#checkFresh(key, { found: contents.get(key), floor });
+    for (const [key, found] of contents) this.witness(key, found);
+    return contents;
+  }
+
+  /** Checks a value of any age: some write must have stored it at that revision. */
+  witness(key: string, found: Version): void {
+    const history = this.#historyOf(key);
+    const [write, other] = sourcesOf(history, found);
+    if (write === undefined) {
+      const isRepeated = history.writes.some((each) =>
+        each.digest === found.digest && revisionOf(each) > 0
+      );
+      this.#fail(isRepeated ? "exactlyOnce" : "phantom", {
+        key,
+        found,
+        problem: "no write explains it",
+      });
+    }
+    if ((found.version ?? 0) > history.versionMax) {
+      this.#fail("exactlyOnce", { key, found, problem: `it has version ${found.version}` });
+    }
+    if (other === undefined) write.seenAt = found.revision;
+    history.floor = Math.max(history.floor, found.revision);
+    this.revision = Math.max(this.revision, found.revision);
+  }
+
+  /** Checks all keys of a selection as they were at a revision. */
+  witnessAll(
+    contents: Contents,
+    { matches, revision }: { matches: Matcher; revision: number },
+  ): void {
+    for (const [key, found] of contents) {
+      check.serializable(found.revision <= revision, `${key} is later than revision ${revision}`);
+      this.witness(key, found);
+    }
+    for (const { key, revision: floor } of this.changes(matches)) {
+      if (floor <= revision) this.#checkFresh(key, { found: contents.get(key), floor });
+    }
+  }
+
+  /** Iterates over the writes that were acknowledged or seen. */
+  *changes(matches: Matcher): Generator<{ key: string; revision: number }> {
+    for (const [key, { writes }] of this.#histories) {
+      if (!matches(key)) continue;
+      for (const revision of writes.map(revisionOf)) if (revision > 0) yield { key, revision };
+    }
+  }
+
+  /** Returns the revision of the last of those, or 0. */
+  lastRevisionOf(matches: Matcher): number {
+    return this.changes(matches).reduce((last, { revision }) => Math.max(last, revision), 0);
+  }
+
+  /** Iterates over the rare fates that writes have had. */
+  *marks(): Generator<Mark> {
+    for (const { outcome, seenAt } of this.#histories.values().flatMap(({ writes }) => writes)) {
+      if (outcome === "refused") yield "a write is reported as not applied";
+      if (outcome === "open" && seenAt !== undefined) {
+        yield "a write of unknown outcome took effect";
+      }
+    }
+  }
+
+  /** Runs a check at the next settlement, when the most is known of each write. */
+  checkAtEnd(run: () => void): void {
+    this.#lastChecks.push(run);
+  }
+
+  /** Takes checked contents as the only truth. No request may be under way, not even in a node. */
+  settle(contents: Contents): void {
+    for (const run of this.#lastChecks.splice(0)) run();
+    for (const [key, history] of this.#histories) {
+      const found = contents.get(key);
+      if (found === undefined) {
+        this.#histories.delete(key);
+        continue;
+      }
+      const expiresAtMs = Math.min(...sourcesOf(history, found).map((each) => each.expiresAtMs));
+      const write = { digest: found.digest, outcome: found.revision, expiresAtMs, after: 0 };
+      this.#histories.set(key, { ...history, writes: [write], floor: found.revision });
+    }
+  }
+
+  /** Notes an open write; returns the function that closes it. */
+  #open({ key, value, ttlMs = Infinity }: Change): (outcome: number | null | "refused") => void {
+    const history = this.#historyOf(key);
+    const { floor } = history;
+    const digest = value === undefined ? null : digestOf(value);
+    const after = this.revision;
+    const write: Write = { digest, expiresAtMs: this.#nowMs() + ttlMs, after, outcome: "open" };
+    history.writes.push(write);
+    history.versionMax++;
+    return (end) => {
+      const outcome = write.outcome = end ?? "refused";
+      const { seenAt = outcome } = write;
+      const rule = outcome === "refused" ? "phantom" : "exactlyOnce";
+      check[rule](seenAt === outcome, `A write of ${key} was seen at ${seenAt}, but is ${outcome}`);
+      // A deletion that changes nothing has read that the key is missing.
+      if (end === null && digest === null) this.#checkFresh(key, { found: undefined, floor });
+      if (outcome === "refused") return void history.versionMax--;
+      check.serializable(outcome > after, `A write of ${key} got ${outcome} after ${after}`);
+      history.floor = Math.max(history.floor, outcome);
+      this.revision = Math.max(this.revision, outcome);
+    };
+  }
+
+  #checkFresh(key: string, { found, floor }: { found: Version | undefined; floor: number }): void {
+    if (found === undefined ? this.#mayBeGone(key, floor) : found.revision >= floor) return;
+    const lost = this.#historyOf(key).writes.find(({ outcome }) => outcome === floor);
+    const rule = lost === undefined
+      ? "fresh"
+      : lost.expiresAtMs < Infinity
+      ? "lease"
+      : "acknowledged";
+    this.#fail(rule, { key, found, problem: `the write of revision ${floor} is lost` });
+  }
+
+  #mayBeGone(key: string, floor: number): boolean {
+    const nowMs = this.#nowMs();
+    return floor === 0 ||
+      this.#historyOf(key).writes.some(({ digest, expiresAtMs, outcome }) =>
+        (digest === null || expiresAtMs <= nowMs) &&
+        (outcome === "open" || (outcome !== "refused" && outcome >= floor))
+      );
+  }
+
+  #historyOf(key: string): KeyHistory {
+    const history = this.#histories.get(key) ?? { writes: [], floor: 0, versionMax: 0 };
+    this.#histories.set(key, history);
+    return history;
+  }
+
+  #fail(
+    rule: Rule,
+    { key, found, problem }: { key: string; found: Version | undefined; problem: string },
+  ): never {
+    const seen = found === undefined ? "missing" : `${found.digest} at ${found.revision}`;
+    const writes = this.#historyOf(key).writes.slice(-8)
+      .map(({ digest, outcome }) => `\n  ${digest ?? "deletion"}: ${outcome}`).join("");
+    const evidence = `Key ${key.slice(0, 80)} is ${seen}: ${problem}; its last writes:${writes}`;
+    throw new BrokenRule(rule, evidence);
+  }
+}
+
+/** Returns the writes that may have stored a version. Each write takes effect at most once. */
+function sourcesOf({ writes }: KeyHistory, found: Version): Write[] {
+  return writes.filter(({ digest, after, outcome, seenAt = found.revision }) =>
+    digest === found.digest && after < found.revision &&
+    (outcome === "open" ? seenAt : outcome) === found.revision
+  );
+}
+
+/** Returns the revision at which a write took effect; 0 if none is known. */
+function revisionOf({ outcome, seenAt = 0 }: Write): number {
+  return typeof outcome === "number" ? outcome : seenAt;
+}

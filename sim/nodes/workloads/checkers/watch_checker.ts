@@ -1,0 +1,61 @@
+// The checker of a watch: its events are true, ordered, unique and complete.
+//
+// Each change that the ledger knows must have its event, and the versions of a key must follow each
+// other. The latter covers expiries and writes of unknown outcome.
+
+import type { WatchedChange, WatchMessage } from "../../clients/store_client.ts";
+import { check } from "./failures.ts";
+import { digestOf, type Ledger } from "./ledger.ts";
+
+/** The keys of a watch, and the revision after which its events begin. */
+export interface Watched {
+  readonly matches: (key: string) => boolean;
+  readonly after: number;
+}
+
+/** The messages of one watch so far. */
+export class WatchChecker {
+  /** The revision up to which the watch claims to have had all events. */
+  revision: number;
+  readonly #ledger: Ledger;
+  readonly #watched: Watched;
+  readonly #seen = new Set<string>();
+  /** The `version` of each key in its last event. */
+  readonly #versions = new Map<string, number>();
+
+  constructor(ledger: Ledger, watched: Watched) {
+    this.#ledger = ledger;
+    this.#watched = watched;
+    this.revision = watched.after;
+    ledger.checkAtEnd(() => this.#checkComplete());
+  }
+
+  /** Checks the next message. */
+  onMessage(message: WatchMessage): void {
+    if (message.kind === "change") this.#onChange(message);
+    else this.revision = Math.max(this.revision, message.revision);
+  }
+
+  #onChange({ key, value, version, revision }: WatchedChange): void {
+    const place = `${key} at ${revision}`;
+    check.watch(this.#watched.matches(key), `A watch of other keys got ${place}`);
+    check.watch(!this.#seen.has(place), `A watch got ${place} twice`);
+    check.watch(revision > this.revision, `A watch got ${place} after all of ${this.revision}`);
+    const before = this.#versions.get(key);
+    const follows = before === undefined || (version === 0 ? before > 0 : version === before + 1);
+    check.watch(follows, `A watch missed an event before ${place}`);
+    if (version > 0) this.#ledger.witness(key, { digest: digestOf(value), revision, version });
+    this.revision = revision - 1;
+    this.#seen.add(place);
+    this.#versions.set(key, version);
+  }
+
+  #checkComplete(): void {
+    const { matches, after } = this.#watched;
+    for (const { key, revision } of this.#ledger.changes(matches)) {
+      if (revision <= after || revision > this.revision) continue;
+      const place = `${key} at ${revision}`;
+      check.watch(this.#seen.has(place), `A watch after revision ${after} missed ${place}`);
+    }
+  }
+}

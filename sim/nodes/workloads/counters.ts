@@ -1,0 +1,36 @@
+// Bursts of additions to hot counters, by `increment` and by the `sum` of Deno KV.
+
+import type { KvU64 } from "@raftkv/denokv";
+import { allEnded } from "./checkers/failures.ts";
+import { Tally } from "./checkers/tally.ts";
+import type { Workload } from "./workload.ts";
+
+const KEY = "own/counter";
+
+/** Each addition counts once, also beyond the 64 writes that a client sends at a time. */
+export const COUNTERS: Workload = {
+  rule: "exactlyOnce",
+  users: 3,
+  pauseMs: 1_500,
+  create() {
+    const increments = new Tally("exactlyOnce");
+    const sums = new Tally("exactlyOnce");
+    return {
+      async step(user) {
+        const { kv, draw } = user;
+        await using database = await user.openKv("own");
+        const add = draw.pick([
+          () => increments.add(() => kv.increment(KEY)),
+          () => sums.add(() => database.atomic().sum([KEY], 1n).commit()),
+        ]);
+        await allEnded(Array.from({ length: draw.size(100) }, add));
+      },
+      async verify(user) {
+        const { kv } = user;
+        await using database = await user.openKv("own");
+        await increments.read(async () => (await kv.get<number>(KEY))?.value ?? 0);
+        await sums.read(async () => Number((await database.get<KvU64>([KEY])).value?.value ?? 0));
+      },
+    };
+  },
+};

@@ -1,0 +1,81 @@
+// A program for Deno KV. On real processes, Deno's own client runs it too.
+
+import { AssertionError } from "@std/assert";
+import type { Value } from "@raftkv/client";
+import { LIMITS } from "@raftkv/core";
+import type { DenoKv, KvEntryMaybe } from "@raftkv/denokv";
+import { revisionOf, storeKeyOf } from "../clients/deno_kv_client.ts";
+import type { Draw } from "./draw.ts";
+import { type Contents, digestOf, type Ledger } from "./checkers/ledger.ts";
+import type { Workload } from "./workload.ts";
+
+/** `@raftkv/denokv`. */
+export const DENO_KV: Workload = {
+  rule: "watch",
+  users: 3,
+  pauseMs: 1_000,
+  create: ({ ledger }) => ({
+    async step(user) {
+      const { draw } = user;
+      await using kv = await user.openKv("data");
+      await visit(kv, { ledger, draw, valueBytesMax: LIMITS.valueBytesMax, mayRepeat: false });
+    },
+  }),
+};
+
+/** The client of a visit. */
+export interface Visit {
+  readonly ledger: Ledger;
+  readonly draw: Draw;
+  readonly valueBytesMax: number;
+  /** Whether the client may apply a write without a check twice. */
+  readonly mayRepeat: boolean;
+}
+
+/** Watches a folder's first key, writes the folder, waits for the watch, and lists the folder. */
+export async function visit(kv: DenoKv, { ledger, draw, ...client }: Visit): Promise<void> {
+  const length = draw.chance(0.03) ? draw.limit(1_000) : draw.pick([1, 2, 20]);
+  const folder = `${length}-${draw.between(1, 2)}`;
+  const watch = kv.watch<[Value]>([[folder, "0"]]).values();
+  const next = async () => {
+    const { done, value: entries } = await watch.next();
+    if (done) throw new AssertionError("A watch ended by itself");
+    for (const [key, version] of contentsOf(entries)) ledger.witness(key, version);
+    return entries[0];
+  };
+  try {
+    let seen = await next();
+    const isChecked = draw.chance(0.5);
+    const atomic = isChecked ? kv.atomic().check(seen) : kv.atomic();
+    const changes = Array.from({ length }, (_, index) => {
+      const value = drawValue(draw, Math.floor(client.valueBytesMax / length));
+      atomic.set([folder, `${index}`], value);
+      return { key: storeKeyOf([folder, `${index}`]), value };
+    });
+    if (client.mayRepeat && !isChecked) ledger.allowRepetitions(changes);
+    const revision = await ledger.write(changes, async () => {
+      const result = await atomic.commit();
+      return result.ok ? revisionOf(result) : null;
+    });
+    while (seen.versionstamp === null || revisionOf(seen) < (revision ?? 0)) seen = await next();
+  } finally {
+    await watch.return?.();
+  }
+  const list = kv.list<Value>({ prefix: [folder] });
+  await ledger.read({ prefix: storeKeyOf([folder]) }, () => Array.fromAsync(list).then(contentsOf));
+}
+
+/** Returns bytes up to the limit, or a value that stays below it in V8's wider encoding. */
+function drawValue(draw: Draw, bytesMax: number): Value {
+  if (draw.chance(0.5)) return draw.value(Math.floor(bytesMax / 3));
+  return new TextEncoder().encode(draw.text(draw.size(bytesMax)));
+}
+
+function contentsOf(entries: readonly KvEntryMaybe<Value>[]): Contents {
+  return new Map(
+    entries.filter((entry) => entry.versionstamp !== null).map((entry) => [
+      storeKeyOf(entry.key),
+      { digest: digestOf(entry.value), revision: revisionOf(entry) },
+    ]),
+  );
+}

@@ -1,0 +1,31 @@
+// Keys that expire, by the `ttl` of the client and by the `expireIn` of Deno KV.
+
+import { revisionOf, storeKeyOf } from "../clients/deno_kv_client.ts";
+import { contentsOf } from "./checkers/ledger.ts";
+import type { Workload } from "./workload.ts";
+
+/** The ledger fails a key that goes early; a key that never goes stops the progress. */
+export const EXPIRY: Workload = {
+  rule: "lease",
+  users: 6,
+  pauseMs: 500,
+  create: ({ ledger, dateErrorMs = 0 }) => ({
+    async step(user) {
+      const { kv, draw } = user;
+      // The long-lived keys pass through snapshots, restarts and backups.
+      const isLongLived = draw.chance(0.5);
+      const ttl = isLongLived ? draw.between(10, 300) : 1;
+      const [name, value, ttlMs] = [draw.word(), draw.scalar(4_096), 1_000 * ttl];
+      const isDenoKv = draw.chance(0.5);
+      const key = isDenoKv ? storeKeyOf(["expiring", name]) : `data/expiring/${name}`;
+      const change = { key, value, ttlMs: isDenoKv ? ttlMs - dateErrorMs : ttlMs };
+      await ledger.write([change], async () => {
+        if (!isDenoKv) return (await kv.put(key, value, { ttl })).revision;
+        await using database = await user.openKv("data");
+        return revisionOf(await database.set(["expiring", name], value, { expireIn: ttlMs }));
+      });
+      const read = () => ledger.read([key], async () => contentsOf([await kv.get(key)]));
+      while ((await read()).has(key) && !isLongLived) await user.sleep(300);
+    },
+  }),
+};

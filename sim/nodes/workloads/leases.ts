@@ -1,0 +1,37 @@
+// Leases that their clients renew beyond their first term, and then revoke.
+
+import { assert, assertEquals } from "@std/assert";
+import { KvError, put } from "@raftkv/client";
+import { LIMITS } from "@raftkv/core";
+import { noResponse } from "../clients/store_client.ts";
+import type { Workload } from "./workload.ts";
+
+const TTL_SECONDS = 3;
+
+/** The keys of a lease stay while the client believes in it, and all go with it. */
+export const LEASES: Workload = {
+  rule: "lease",
+  users: 3,
+  pauseMs: 500,
+  create: () => ({
+    async step(user) {
+      const { kv, draw } = user;
+      const prefix = `own/leases/${draw.word()}/`;
+      const length = draw.size(LIMITS.commitOperationsMax);
+      const keyBytes = draw.size(LIMITS.keyBytesMax);
+      const keys = Array.from({ length }, (_, index) => `${prefix}${index}`.padEnd(keyBytes, "k"));
+      await using lease = await kv.lease({ ttl: TTL_SECONDS });
+      await kv.txn().then(...keys.map((key) => put(key, 1, { lease }))).commit().catch((error) => {
+        if (!(error instanceof KvError && error.code === "lease_not_found")) throw error;
+      });
+      await user.sleep(draw.between(0, 1_500 * TTL_SECONDS));
+      const count = await kv.count({ prefix });
+      // The timer that aborts the signal may be due behind this response.
+      await user.sleep(1);
+      if (count === 0 && lease.signal.aborted) throw noResponse(lease.signal.reason);
+      assert(count === length, `Lease ${lease.id} has ${count} of its ${length} keys`);
+      await lease.revoke();
+      assertEquals(await kv.count({ prefix }), 0, `Keys outlive lease ${lease.id}`);
+    },
+  }),
+};

@@ -1,0 +1,133 @@
+// Messages that pass competing listeners, whose handlers throw and take long, and which die.
+
+import { assertEquals } from "@std/assert";
+import type { Fetch } from "@raftkv/client";
+import type { DenoKv, KvDelivery } from "@raftkv/denokv";
+import { allEnded } from "./checkers/failures.ts";
+import { type Listener, type Message, QueueChecker } from "./checkers/queue_checker.ts";
+import type { User } from "./user.ts";
+import type { Workload } from "./workload.ts";
+
+const LEASE_MS = 4_000;
+const MESSAGES_PER_WRITE_MAX = 50;
+/** The writes of a step, in a usual run and in one that must pass a number of messages. */
+const WRITES = { few: 2, many: 300 };
+
+/** Each step enqueues messages beside a listener of its own. */
+export const QUEUES: Workload = {
+  rule: "queue",
+  users: 3,
+  pauseMs: 400,
+  create({ messages = 0, mayBeFull = false }) {
+    const checker = new QueueChecker();
+    const isUnfinished = () => checker.acknowledged < messages;
+    return {
+      isUnfinished,
+      summary: () => `${checker.acknowledged} messages so far`,
+      async step(user) {
+        await using kv = await user.openKv("own");
+        const length = isUnfinished() ? WRITES.many : WRITES.few;
+        const writes = Array.from({ length }, () => enqueue(kv, { user, checker }));
+        const end = user.sleep(user.draw.between(200, LEASE_MS));
+        await allEnded([...writes, listen(user, { checker, end, isFaulty: true })]);
+      },
+      async verify(user) {
+        await using kv = await user.openKv("own");
+        const end = untilEmpty(kv, user);
+        await allEnded([end, listen(user, { checker, end, isFaulty: false })]);
+        const failed = await failedIn(kv);
+        if (failed.size > 0) user.options.hit?.("a message uses up its attempts");
+        checker.check(failed, { mayBeFull });
+      },
+    };
+  },
+};
+
+function enqueue(kv: DenoKv, { user: { draw }, checker }: { user: User; checker: QueueChecker }) {
+  const length = draw.size(MESSAGES_PER_WRITE_MAX);
+  const delay = draw.pick([0, 0, 200, 2_000]);
+  return checker.enqueue(Array.from({ length }, () => draw.chance(0.3 / length)), (messages) => {
+    const write = kv.atomic();
+    for (const each of messages) {
+      const keysIfUndelivered = [["undelivered", each.id]];
+      write.enqueue(each, { delay, backoffSchedule: [200], keysIfUndelivered });
+    }
+    return write.commit();
+  });
+}
+
+interface Listening {
+  readonly checker: QueueChecker;
+  /** Settles when the listener should stop. */
+  readonly end: Promise<void>;
+  /** Whether its first handler may outlast the lease, or die with the listener. */
+  readonly isFaulty: boolean;
+}
+
+async function listen(user: User, { checker, end, isFaulty }: Listening): Promise<void> {
+  const { draw } = user;
+  const listener: Listener = { leaseMs: LEASE_MS, aliveMs: 0, writes: new Map() };
+  const death = new AbortController();
+  await using program = user.mortal(death.signal, timedFetch(user, listener));
+  await using kv = await program.openKv("own");
+  const faults = isFaulty ? [draw.pick(["none", "none", "slow", "death"] as const)] : [];
+  const handle = async ({ id, isPoison }: Message, claim: KvDelivery) => {
+    if (death.signal.aborted) return;
+    const delivery = { listener, atMs: user.nowMs(), heldMs: 0, isHandled: false };
+    checker.onDelivery(id, delivery);
+    const fault = faults.pop();
+    await user.sleep(draw.between(0, 20));
+    if (fault === "death") {
+      user.options.hit?.("a listener dies with a message");
+      return death.abort();
+    }
+    while (fault === "slow" && user.nowMs() < delivery.atMs + 2 * LEASE_MS) {
+      if (!claim.signal.aborted) delivery.heldMs = user.nowMs();
+      await user.sleep(200);
+    }
+    if (isPoison) throw new Error("Poison");
+    delivery.isHandled = true;
+  };
+  const stop = new AbortController();
+  void Promise.allSettled([end]).then(() => stop.abort());
+  death.signal.addEventListener("abort", () => void kv.close());
+  const options = { leaseMs: LEASE_MS, concurrency: draw.pick([3, 100]), signal: stop.signal };
+  await kv.listenQueue(handle, { ...options, onError: () => {} }).catch((error) => {
+    if (!death.signal.aborted) throw error;
+  });
+  if (!death.signal.aborted) listener.aliveMs = Infinity;
+}
+
+/** Returns a `fetch` that notes how long each write of a listener takes. */
+function timedFetch(user: User, listener: Listener): Fetch {
+  return async (url, init) => {
+    const key = new Headers(init.headers).get("idempotency-key");
+    if (key === null) return await user.options.fetch(url, init);
+    listener.aliveMs = user.nowMs();
+    const write = listener.writes.get(key) ?? { fromMs: user.nowMs(), toMs: Infinity };
+    listener.writes.set(key, write);
+    const head = await user.options.fetch(url, init);
+    const response = new Response(await head.bytes(), head);
+    if (response.ok) write.toMs = user.nowMs();
+    return response;
+  };
+}
+
+async function untilEmpty(kv: DenoKv, user: User): Promise<void> {
+  for (;;) {
+    const { ready, delayed, running } = await kv.queueStats();
+    if (ready + delayed + running === 0) return;
+    await user.sleep(500);
+  }
+}
+
+/** Returns the lost attempts of each message that was given up. */
+async function failedIn(kv: DenoKv): Promise<ReadonlyMap<number, number>> {
+  const list = <T>(...prefix: string[]) =>
+    Array.fromAsync(kv.list<T>({ prefix }), ({ value }) => value);
+  const kept = await list<{ value: Message; losses?: number }>("raftkv:queue", "failed");
+  const failed = new Map(kept.map(({ value, losses = 0 }) => [value.id, losses]));
+  const undelivered = (await list<Message>("undelivered")).map(({ id }) => id);
+  assertEquals(new Set(undelivered), new Set(failed.keys()), "The keys of failed messages");
+  return failed;
+}

@@ -1,0 +1,45 @@
+// Puts, reads and deletions of a few keys that all users share, with keys and values up to their
+// limits.
+
+import { LIMITS } from "@raftkv/core";
+import { contentsOf } from "./checkers/ledger.ts";
+import type { Workload } from "./workload.ts";
+
+/** Many small writes to hot keys. */
+export const SMALL_VALUES: Workload = {
+  rule: "serializable",
+  users: 6,
+  pauseMs: 120,
+  create: registers("data/small/", 1_024),
+};
+
+/** Values of every size. */
+export const LARGE_VALUES: Workload = {
+  rule: "serializable",
+  users: 3,
+  pauseMs: 600,
+  create: registers("data/large/", LIMITS.valueBytesMax),
+};
+
+function registers(prefix: string, valueBytesMax: number): Workload["create"] {
+  const keys = [
+    prefix.padEnd(LIMITS.keyBytesMax, "k"),
+    `${prefix}../é ?#%2F`,
+    ...Array.from({ length: 10 }, (_, index) => prefix + index),
+  ];
+  return ({ ledger }) => ({
+    async step({ kv, draw }) {
+      const [key, other] = [draw.pick(keys), draw.pick(keys)];
+      if (draw.chance(0.1)) {
+        await ledger.write([{ key }], async () => {
+          const { deleted, revision } = await kv.delete(key);
+          return deleted ? revision : null;
+        });
+      } else {
+        const value = draw.value(valueBytesMax);
+        await ledger.write([{ key, value }], async () => (await kv.put(key, value)).revision);
+      }
+      await ledger.read([other], async () => contentsOf([await kv.get(other)]));
+    },
+  });
+}

@@ -1,0 +1,46 @@
+// An operator who spoils a prefix of their own, and rolls it back by the time before the mistake.
+
+import { assert, assertEquals } from "@std/assert";
+import { type Client, put } from "@raftkv/client";
+import type { Workload } from "./workload.ts";
+
+/** A rollback restores the exact values of a revision, and a time finds the revision of a write. */
+export const ROLLBACKS: Workload = {
+  rule: "backup",
+  users: 1,
+  pauseMs: 3_000,
+  create: () => {
+    let steps = 0;
+    return {
+      async step({ kv, draw }) {
+        // A write of a failed step may still arrive, so each step has a prefix of its own.
+        const prefix = `own/rollback/${`${++steps}`.padStart(8, "0")}/`;
+        await kv.deleteRange({ start: "own/rollback/", end: prefix });
+        const writeSome = () => {
+          const first = draw.between(0, draw.limit(100));
+          const puts = Array.from(
+            { length: draw.between(1, draw.limit(128)) },
+            (_, at) => put(`${prefix}${first + at}`, draw.text(draw.size(2_000))),
+          );
+          return kv.txn().then(...puts).commit();
+        };
+        await writeSome();
+        const { revision } = await writeSome();
+        const before = await valuesOf(kv, prefix);
+        const [written] = (await kv.changes({ prefix, revision, limit: 1 })).revisions;
+        if (draw.chance(0.5)) await kv.deletePrefix(prefix);
+        await writeSome();
+
+        if (written?.timeMs !== undefined) {
+          assert((await kv.revisionAt({ timeMs: written.timeMs })).revision >= revision);
+        }
+        const { skipped } = await kv.applyRollback(await kv.planRollback({ prefix, to: revision }));
+        assertEquals([skipped, await valuesOf(kv, prefix)], [[], before]);
+      },
+    };
+  },
+};
+
+async function valuesOf(kv: Client, prefix: string): Promise<string[][]> {
+  return (await Array.fromAsync(kv.list({ prefix }))).map(({ key, raw }) => [key, raw.json]);
+}

@@ -1,0 +1,60 @@
+// Lists as lines, folders, searches and differences over the keys of the other workloads.
+
+import { assert, assertEquals } from "@std/assert";
+import type {
+  ChangesAnswer,
+  DiffAnswer,
+  FolderAnswer,
+  KeyJson,
+  SearchAnswer,
+} from "@raftkv/core/api";
+import { noResponse } from "../clients/store_client.ts";
+import type { User } from "./user.ts";
+import type { Workload } from "./workload.ts";
+
+const PREFIX = "data/";
+const LIMIT = 50;
+
+/** All views of one revision agree, while the store moves on. */
+export const SCANS: Workload = {
+  rule: "serializable",
+  users: 3,
+  pauseMs: 2_000,
+  create: () => ({
+    async step(user) {
+      const revision = await user.revision();
+      const at = `prefix=${PREFIX}&revision=${revision}`;
+      const keys = await listAsLines(user, at);
+      const browse = <T>(route: string, query = "") =>
+        user.plain().request<T>("GET", `/v1/${route}?${at}&limit=${LIMIT}${query}`);
+
+      for (const { prefix, count } of (await browse<FolderAnswer>("folder")).folders) {
+        assertEquals(count, keys.filter(({ key }) => key.startsWith(prefix)).length, prefix);
+      }
+
+      // No value has a slash, so the search reads them all and finds only keys.
+      const text = `/${user.draw.between(0, 200)}`;
+      const { items } = await browse<SearchAnswer>("search", `&contains=${text}&values=true`);
+      const matches = keys.filter(({ key }) => key.includes(text, PREFIX.length)).slice(0, LIMIT);
+      assertEquals(items.map(({ key }) => key), matches.map(({ key }) => key));
+
+      const from = Math.max(1, revision - user.draw.size(500));
+      const diff = await browse<DiffAnswer>("diff", `&from=${from}`);
+      const [latest] = (await browse<ChangesAnswer>("changes")).revisions;
+      assert(diff.count >= keys.filter(({ modRevision }) => modRevision > from).length);
+      for (const { key, after } of [...diff.changes, ...latest?.changes ?? []]) {
+        assertEquals(after, keys.find((each) => each.key === key)?.modRevision ?? 0, key);
+      }
+    },
+  }),
+};
+
+async function listAsLines(user: User, query: string): Promise<KeyJson[]> {
+  const headers = { accept: "application/x-ndjson" };
+  const response = await user.plain().fetch(`/v1/kv?${query}&keysOnly=true`, { headers });
+  const lines = (await response.text()).split("\n").slice(0, -1).map((line) => JSON.parse(line));
+  const count = lines.pop()?.count;
+  if (count === undefined) throw noResponse("The list broke off");
+  assertEquals(lines.length, count);
+  return lines;
+}

@@ -1,0 +1,34 @@
+// Concurrent updates of one document, which counts them.
+
+import type { StoredEntry } from "@raftkv/client";
+import { allEnded } from "./checkers/failures.ts";
+import { Tally } from "./checkers/tally.ts";
+import type { User } from "./user.ts";
+import type { Workload } from "./workload.ts";
+
+const KEY = "own/document";
+
+/** No update is lost or made twice. */
+export const UPDATES: Workload = {
+  rule: "exactlyOnce",
+  users: 3,
+  pauseMs: 1_500,
+  create() {
+    const tally = new Tally("exactlyOnce");
+    const verify = ({ kv }: User) => tally.read(async () => countOf(await kv.get(KEY)));
+    return {
+      verify,
+      async step(user) {
+        const { kv, draw } = user;
+        const text = draw.text(draw.size(131_072));
+        const update = () => kv.update(KEY, (found) => [countOf(found) + 1, text]);
+        await allEnded(Array.from({ length: draw.size(10) }, () => tally.add(update)));
+        await verify(user);
+      },
+    };
+  },
+};
+
+function countOf(found: StoredEntry | null): number {
+  return found === null ? 0 : (found.value as [number, string])[0];
+}

@@ -1,0 +1,68 @@
+// Watches of keys, prefixes and ranges that other workloads write, among many that stay quiet.
+
+import type { WatchEvent, WatchOptions } from "@raftkv/client";
+import { messageOf } from "../clients/native_client.ts";
+import { allEnded } from "./checkers/failures.ts";
+import { WatchChecker } from "./checkers/watch_checker.ts";
+import type { Workload } from "./workload.ts";
+
+type Selection = readonly [WatchOptions, (key: string) => boolean];
+
+const BUSY_FOLDERS = [
+  "data/numbers/",
+  "data/small/",
+  "data/large/",
+  "data/folders/16-",
+  "data/expiring/",
+];
+const QUIET_WATCHES_MAX = 100;
+
+/** Each watch gets every event up to a last write, which all watches of a step match. */
+export const WATCHES: Workload = {
+  rule: "watch",
+  users: 6,
+  pauseMs: 500,
+  create: ({ ledger }) => ({
+    async step(user) {
+      const { kv, draw } = user;
+      const folder = draw.pick(BUSY_FOLDERS);
+      const [key, value] = [`${folder}last-${draw.between(0, 9)}`, draw.word()];
+      const [start, end] = [`${folder}5`, `${folder}m`];
+      const quiet: Selection[] = [
+        [{ key }, (each) => each === key],
+        [{ prefix: key }, (each) => each.startsWith(key)],
+      ];
+      const selections: Selection[] = [
+        [{ prefix: folder }, (each) => each.startsWith(folder)],
+        [{ start, end, prevKv: true }, (each) => start <= each && each < end],
+        ...Array.from({ length: draw.size(QUIET_WATCHES_MAX) }, () => draw.pick(quiet)),
+      ];
+      const after = await user.revision();
+      const failed = new AbortController();
+      const watches = selections.map(([selection, matches]) =>
+        follow(kv.watch({ ...selection, revision: after + 1, signal: failed.signal }), {
+          checker: new WatchChecker(ledger, { matches, after }),
+          lastValue: value,
+        })
+      );
+      const lastWrite = user.sleep(draw.between(0, 5_000))
+        .then(() => ledger.write([{ key, value }], async () => (await kv.put(key, value)).revision))
+        .catch((error) => failed.abort(error));
+      await allEnded([...watches, lastWrite]);
+      failed.signal.throwIfAborted();
+    },
+  }),
+};
+
+async function follow(
+  events: AsyncIterable<WatchEvent>,
+  { checker, lastValue }: { readonly checker: WatchChecker; readonly lastValue: string },
+): Promise<void> {
+  for await (const event of events) {
+    // A compaction has overtaken the watch.
+    if (event.type === "reset") return;
+    checker.onMessage(messageOf(event));
+    if (event.type === "put" && event.entry.value === lastValue) return;
+  }
+  throw new Error("A watch ended by itself");
+}
