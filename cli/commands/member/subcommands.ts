@@ -151,7 +151,8 @@ async function takeIn(
   }
   const { id, incarnation } = found;
   if (flags.has("wait") && becomes === "vote") {
-    const after = await waitForPromotion(invocation, { id, request: null });
+    const isReplacement = request.replace !== undefined;
+    const after = await waitForPromotion(invocation, { id, request: null, isReplacement });
     await output.result({ json: { id, ...after }, text: `${id} votes; ${count(after)} in all` });
     return EXIT.ok;
   }

@@ -15,12 +15,17 @@ import { CommandFailure } from "../../failures.ts";
  */
 export async function waitForPromotion(
   invocation: Invocation,
-  { id, request }: { readonly id: string; readonly request: MembersBody | null },
+  { id, request, isReplacement = false }: {
+    readonly id: string;
+    readonly request: MembersBody | null;
+    readonly isReplacement?: boolean;
+  },
 ): Promise<MembersAnswer> {
   const { flags, context: { stderr } } = invocation;
   const limitMs = flags.get("timeout") === undefined ? Infinity : timeoutMsOf(invocation);
   const startMs = performance.now();
-  await using client = connectFor(invocation);
+  // The given endpoint may be the member that is replaced, which exits.
+  await using client = connectFor(invocation, { isLong: isReplacement });
   let shown = "";
   const show = async (line: string) => {
     if (stderr.isTerminal && line !== shown) await stderr.write(`\r\x1b[K${line}`);
