@@ -19,6 +19,7 @@ import { REPLICATION, REPLICATION_EXCUSED } from "./families/replication.ts";
 import { REPAIR, REPAIR_EXCUSED } from "./families/repair.ts";
 import { STORAGE, STORAGE_EXCUSED } from "./families/storage.ts";
 import { TIME } from "./families/time.ts";
+import { WORKLOADS } from "./families/workloads.ts";
 import type { Exempt, Mutant } from "./mutant.ts";
 
 /** Mutants that concern one part. */
@@ -56,6 +57,7 @@ export const FAMILIES: Families = {
   time: { title: "Deadlines, clocks and upgrades", mutants: TIME, excused: [] },
   repair: { title: "Repair", mutants: REPAIR, excused: REPAIR_EXCUSED },
   client: { title: "The client", mutants: CLIENT, excused: CLIENT_EXCUSED },
+  workloads: { title: "What programs notice", mutants: WORKLOADS, excused: [] },
   storage: { title: "Storage", mutants: STORAGE, excused: STORAGE_EXCUSED },
   failing_disks: {
     title: "Failing and full disks",

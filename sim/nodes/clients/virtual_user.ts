@@ -94,13 +94,14 @@ export function judgeError(
   }
   const { code, outcome, message } = error;
   world.note(`${who}: ${code}, ${outcome}`);
-  if (isExpected(error) || plan.faults.includes(CAUSES[code] ?? "")) return;
+  if (isExpected(error) || CAUSES[code]?.some((name) => plan.faults.includes(name))) return;
   const isRefusal = code === "unauthenticated" || code === "permission_denied";
   world.fail(isRefusal ? "access" : "exception", `${who}: ${code}: ${message}`);
 }
 
-/** The failures that only one fault or procedure explains. */
-const CAUSES: Readonly<Record<string, string>> = {
-  quota_exceeded: "quota",
-  storage_full: "full-disk",
+/** The failures that only certain faults or procedures explain. */
+const CAUSES: Readonly<Record<string, readonly string[]>> = {
+  // The API of etcd has one error for both.
+  quota_exceeded: ["quota", "full-disk"],
+  storage_full: ["full-disk"],
 };

@@ -1,9 +1,9 @@
 // Transactions that replace all keys of a folder, up to the limits of operations, bytes and answers.
 
 import { assert } from "@std/assert";
-import { put, range } from "@raftkv/client";
+import { put, range, type StoredEntry } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
-import { contentsOf } from "./checkers/ledger.ts";
+import { type Contents, contentsOf } from "./checkers/ledger.ts";
 import type { Workload } from "./workload.ts";
 
 /** The old and the new values of a folder, with their keys, fill the answer of a transaction. */
@@ -31,15 +31,25 @@ export const TRANSACTIONS: Workload = {
         const reads = length < LIMITS.commitOperationsMax ? [range({ prefix })] : [];
         const { revision, results } = await kv.txn().then(...puts, ...reads).commit();
         for (const result of results) {
-          const shown = contentsOf("items" in result ? result.items : [result.prevKv ?? null]);
+          const shown = "items" in result
+            ? whole(result.items)
+            : contentsOf([result.prevKv ?? null]);
           for (const [key, version] of shown) ledger.witness(key, version);
         }
         return revision;
       });
       const list = kv.list({ prefix, pageSize: draw.between(10, 200), reverse: draw.chance(0.5) });
-      const found = await ledger.read({ prefix }, () => Array.fromAsync(list).then(contentsOf));
-      const revisions = new Set(found.values().map(({ revision }) => revision));
-      assert(revisions.size === 1, `${prefix} shows the transactions ${[...revisions]}`);
+      await ledger.read({ prefix }, () => Array.fromAsync(list).then(whole));
     },
   }),
 };
+
+/** Returns the contents of a folder, which one transaction must have written. */
+function whole(entries: readonly StoredEntry[]): Contents {
+  const revisions = new Set(entries.map(({ modRevision }) => modRevision));
+  assert(
+    revisions.size <= 1,
+    `The folder of ${entries[0]?.key} shows the transactions ${[...revisions]}`,
+  );
+  return contentsOf(entries);
+}

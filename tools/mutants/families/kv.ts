@@ -219,6 +219,30 @@ export const KV: readonly Mutant[] = [
     replacement: "    return this.#nowMs + Math.max(0, passedMs) + Math.floor(Math.random() * 2);",
     killer: { harness: "sim", seeds: 20, rules: ["I13", "I45"] },
   },
+  {
+    row: "own 308",
+    bug: "a node keeps a view of every compaction for a watch that is not read",
+    file: "core/kv/mvcc/event_history.ts",
+    anchor: "this.#views.length === VIEWS_MAX",
+    replacement: "false",
+    killer: {
+      harness: "test",
+      file: "server/service/range_watch_test.ts",
+      name: "a client that does not read holds few views",
+    },
+  },
+  {
+    row: "own 309",
+    bug: "a compaction ends a watch that had caught up",
+    file: "core/kv/mvcc/event_history.ts",
+    anchor: "this.#views.length === VIEWS_MAX",
+    replacement: "true",
+    killer: {
+      harness: "test",
+      file: "server/service/range_watch_test.ts",
+      name: "a watch that is up to date outlives a compaction",
+    },
+  },
 ];
 
 /** Rows without a mutant. */

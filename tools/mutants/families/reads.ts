@@ -158,6 +158,30 @@ export const READS: readonly Mutant[] = [
     replacement: "    return new CapturedSessions([]);",
     killer: { harness: "sim", seeds: 60, rules: ["I22", "I13", "I26", "I45"] },
   },
+  {
+    row: "own 306",
+    bug: "an idempotency key is kept for ever",
+    file: "core/kv/sessions/idempotency.ts",
+    anchor: "clockMs - atMs > LIMITS.idempotencyAgeMsMax",
+    replacement: "false",
+    killer: {
+      harness: "test",
+      file: "core/kv/idempotency_test.ts",
+      name: "a key is remembered for a day",
+    },
+  },
+  {
+    row: "own 307",
+    bug: "a request of an expired session is executed",
+    file: "core/kv/apply/execute.ts",
+    anchor: 'return refused("session_expired");',
+    replacement: "return execute(state, command);",
+    killer: {
+      harness: "test",
+      file: "core/kv/session_test.ts",
+      name: "a sequence that the window has passed never takes effect",
+    },
+  },
 ];
 
 /** Rows without a mutant. */

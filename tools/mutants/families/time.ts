@@ -88,4 +88,16 @@ export const TIME: readonly Mutant[] = [
     replacement: "?.stateVersion ?? Infinity",
     killer: { harness: "sim", seeds: 100, plan: ["upgrade"], rules: ["I53"] },
   },
+  {
+    row: "own 310",
+    bug: "a node dates tokens by its own clock, against those of a majority",
+    file: "server/node/kv_node_service.ts",
+    anchor: "majorityDateMs(options.replica, host.clock)",
+    replacement: "host.clock.dateMs()",
+    killer: {
+      harness: "test",
+      file: "process/clocks_test.ts",
+      name: "a leader whose clock is ahead deletes no live key",
+    },
+  },
 ];

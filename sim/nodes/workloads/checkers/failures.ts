@@ -40,6 +40,8 @@ const EXPECTED: ReadonlySet<string> = new Set([
   "session_expired",
   "lease_not_found",
   "compacted",
+  "revision_not_reached",
+  "request_timeout",
   "precondition_failed",
 ]);
 

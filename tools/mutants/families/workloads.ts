@@ -1,0 +1,160 @@
+// Bugs that a program notices. The workloads must find them on whole nodes, in a few seeds that have only
+// the named faults and workloads.
+
+import type { Killer, Mutant } from "../mutant.ts";
+
+const found = (
+  rule: string,
+  only: readonly string[],
+  { plan = "3 nodes", stormMsMax = 30_000 } = {},
+): Killer => ({
+  harness: "nodes",
+  seeds: 20,
+  plan: [plan, "latest version"],
+  stormMsMax,
+  only,
+  rules: [rule],
+});
+
+const SHORT = { stormMsMax: 5_000 };
+
+/** All of them. */
+export const WORKLOADS: readonly Mutant[] = [
+  {
+    row: "own 290",
+    bug: "a client that only watches never learns the other members",
+    file: "client/watch/own_store_watch.ts",
+    anchor: "  return async function* (",
+    replacement: "  if (open) return open;\n  return async function* (",
+    killer: found("I78", ["failover"], SHORT),
+  },
+  {
+    row: "own 291",
+    bug: "a client keeps the member list of its start",
+    file: "client/http/discovery.ts",
+    anchor: "if (!isLearning) return;",
+    replacement: "if (!isLearning || this.#membersIndex.learned >= 0) return;",
+    killer: found("I78", ["turnover"], SHORT),
+  },
+  {
+    row: "own 292",
+    bug: "a client with discover: false uses other members",
+    file: "client/http/discovery.ts",
+    anchor: "if (!isLearning) return;",
+    replacement: "",
+    killer: found("I78", ["crash"], SHORT),
+  },
+  {
+    row: "own 293",
+    bug: "the holder of a lock believes in it while it cannot renew its lease",
+    file: "client/lease/hold.ts",
+    anchor: "expiresLocally: true,",
+    replacement: "expiresLocally: false,",
+    killer: found("I76", ["late-clients"]),
+  },
+  {
+    row: "own 294",
+    bug: "a listener that is cut off does not abort the signals of its messages",
+    file: "client/denokv/queue/held_claim.ts",
+    anchor: "for (const delivery of this.deliveries.values()) delivery.lose(loss);",
+    replacement: "",
+    killer: found("I76", ["queues", "late-clients"]),
+  },
+  {
+    row: "own 295",
+    bug: "the messages of a dead listener are deleted with its lease",
+    file: "client/denokv/queue/reaper.ts",
+    anchor: "[...await Promise.all(returned), SIGNAL]",
+    replacement: "[SIGNAL]",
+    killer: found("I77", ["queues"]),
+  },
+  {
+    row: "own 296",
+    bug: "a listener takes the messages of another that renews its lease",
+    file: "client/denokv/queue/reaper.ts",
+    anchor: "silentMs >= leaseTermsOf(lease).leaseMs",
+    replacement: "silentMs >= 0",
+    killer: found("I77", ["queues"]),
+  },
+  {
+    row: "own 297",
+    bug: "a client that waits for a lock takes it while one other is ahead",
+    file: "client/lease/mutex.ts",
+    anchor: "if (first === undefined) return revision;",
+    replacement: "if (others.length === 0) return revision;",
+    killer: found("I76", ["late-clients"]),
+  },
+  {
+    row: "own 298",
+    bug: "a client reports a write whose response is lost as not applied",
+    file: "client/http/retry.ts",
+    anchor: 'case "lost":\n      return "unknown";',
+    replacement: 'case "lost":\n      return "not_applied";',
+    killer: found("I21", ["late-clients"]),
+  },
+  {
+    row: "own 299",
+    bug: "a client retries a write without its idempotency key",
+    file: "client/http/requester.ts",
+    anchor: "withKey(call, slot), history)",
+    replacement: "history.attempts > 0 ? call : withKey(call, slot), history)",
+    killer: found("I22", ["last-word", "reset"]),
+  },
+  {
+    row: "own 300",
+    bug: "a watch that reconnects repeats its last revision",
+    file: "client/watch/watcher.ts",
+    anchor: "position.next = message.revision + 1;",
+    replacement: "position.next = message.revision;",
+    killer: found("I27", ["reset", "watches"]),
+  },
+  {
+    row: "own 301",
+    bug: "a watch that resumes after an event skips the rest of its revision",
+    file: "client/watch/watcher.ts",
+    anchor: "handled.revision + (key === undefined ? 1 : 0)",
+    replacement: "handled.revision + 1",
+    killer: found("I27", ["slow-cpu"]),
+  },
+  {
+    row: "own 302",
+    bug: "a watch that catches up gets the revisions of a batch in reverse",
+    file: "server/service/watches/range_watch.ts",
+    anchor: "messages.push(",
+    replacement: "messages.unshift(",
+    killer: found("I27", ["slow-cpu"], { plan: "short history" }),
+  },
+  {
+    row: "own 303",
+    bug: "a node serves a read that the roles of its token do not allow",
+    file: "server/auth/guard.ts",
+    anchor: "if (lacking === null) return null;",
+    replacement: 'if (lacking?.kind !== "token") return null;',
+    killer: found("I43", ["access"], SHORT),
+  },
+  {
+    row: "own 304",
+    bug: "a stale read needs a majority",
+    file: "server/service/requests/consistent_reads.ts",
+    anchor: 'if (isStale || (consistency === "stale" && maxStalenessMs === Infinity)) {',
+    replacement: "if (wanted.isOfMembers === true && isStale) {",
+    also: [{
+      file: "server/service/requests/consistent_reads.ts",
+      anchor: 'consistency === "stale" ? tooStale(thrown) : thrown',
+      replacement: "thrown",
+    }],
+    killer: found("I57", ["stop", "partition"]),
+  },
+  {
+    row: "own 305",
+    bug: "a client sends the operations of a long transaction one by one",
+    file: "client/txn/txn.ts",
+    anchor: "const response = await this.#send({",
+    replacement: `if (this.#then.length > 2) {
+      await this.#with({ then: this.#then.slice(0, 1) }).commit(options);
+      return this.#with({ then: this.#then.slice(1) }).commit(options) as never;
+    }
+    const response = await this.#send({`,
+    killer: found("I30", ["transactions"], SHORT),
+  },
+];
