@@ -1,9 +1,9 @@
 // A counter that only a lock protects, in each protocol that has locks.
 
-import type { FencedWrite, Hold } from "../clients/store_client.ts";
+import type { FencedWrite, Hold, StoreClient } from "../clients/store_client.ts";
 import { check } from "./checkers/failures.ts";
 import { Tally } from "./checkers/tally.ts";
-import type { User } from "./user.ts";
+import { PROTOCOLS, type User } from "./user.ts";
 import type { Scenario, Workload } from "./workload.ts";
 
 /** Two holders at a time would lose an addition, or write with a token that is out of order. */
@@ -16,10 +16,33 @@ export const LOCKS: Workload = {
     const native = new LockedCounter("own/locked", times);
     const etcd = new LockedCounter("own/etcd-locked", times);
     return {
-      step: (user) => (user.client.isPlain ? etcd : native).step(user),
+      step: (user) => (lockingClientOf(user).isPlain ? etcd : native).step(user),
       verify: (user) => native.verify(user).then(() => etcd.verify(user)),
     };
   },
+};
+
+/** The holder of a lock or a leadership is cut off. It must know of its loss before its rival takes over. */
+export const LOST_LOCKS: Workload = {
+  rule: "loss",
+  users: 1,
+  pauseMs: 1_000,
+  create: () => ({
+    async step(user) {
+      const { draw } = user;
+      const cut = new AbortController();
+      await using holder = user.mortal(cut.signal);
+      const name = draw.word();
+      const method = draw.pick(["lock", "elect"] as const);
+      const options = { ttl: 1, timeoutMs: 5_000 };
+      const lost = await holder.kv[method](name, options);
+      void user.sleep(draw.between(0, 1_500)).then(() => cut.abort());
+      await using won = await user.kv[method](name, options);
+      check.loss(lost.signal.aborted, `The holder of ${lost.key} has not noticed its loss`);
+      const { succeeded } = await user.kv.txn().if(lost.held()).commit();
+      check.fencing(!succeeded && won.token > lost.token, `Token ${lost.token} is not fenced`);
+    },
+  }),
 };
 
 /** The seconds for which a lock outlives its holder, and the longest time between its two writes. */
@@ -45,9 +68,10 @@ export class LockedCounter implements Scenario {
   }
 
   async step(user: User): Promise<void> {
-    const { client, draw, options: { connect: { timeoutMs }, hit } } = user;
+    const client = lockingClientOf(user);
+    const { draw, options: { connect: { timeoutMs }, hit } } = user;
     const { ttl, holdMsMax } = this.#times;
-    await client.withLock?.({ ttl, timeoutMs }, async (hold) => {
+    await client.withLock!({ ttl, timeoutMs }, async (hold) => {
       if (hold.isHeld?.()) {
         check.loss(!this.#lastHold?.isHeld?.(), "Two programs believe that they hold a lock");
         this.#lastHold = hold;
@@ -77,4 +101,8 @@ export class LockedCounter implements Scenario {
       return write !== null;
     });
   }
+}
+
+function lockingClientOf(user: User): StoreClient {
+  return user.client.withLock === undefined ? PROTOCOLS.native(user) : user.client;
 }

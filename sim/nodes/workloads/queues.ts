@@ -9,6 +9,8 @@ import type { User } from "./user.ts";
 import type { Workload } from "./workload.ts";
 
 const LEASE_MS = 4_000;
+/** The time of a slow handler, in which another listener can end a lease that is not renewed. */
+const SLOW_MS = 1.75 * LEASE_MS;
 const MESSAGES_PER_WRITE_MAX = 50;
 /** The writes of a step, in a usual run and in one that must pass a number of messages. */
 const WRITES = { few: 2, many: 300 };
@@ -60,7 +62,7 @@ interface Listening {
   readonly checker: QueueChecker;
   /** Settles when the listener should stop. */
   readonly end: Promise<void>;
-  /** Whether its first handler may outlast the lease, or die with the listener. */
+  /** Whether its first handler may outlast the lease, be cut off, or die with the listener. */
   readonly isFaulty: boolean;
 }
 
@@ -68,9 +70,15 @@ async function listen(user: User, { checker, end, isFaulty }: Listening): Promis
   const { draw } = user;
   const listener: Listener = { leaseMs: LEASE_MS, aliveMs: 0, writes: new Map() };
   const death = new AbortController();
-  await using program = user.mortal(death.signal, timedFetch(user, listener));
+  let isCutOff = false;
+  const send: Fetch = (url, init) =>
+    isCutOff ? Promise.reject(new TypeError("Network is down")) : user.options.fetch(url, init);
+  await using program = user.mortal(death.signal, timed(send, { user, listener }));
+  let rival = Promise.resolve();
   await using kv = await program.openKv("own");
-  const faults = isFaulty ? [draw.pick(["none", "none", "slow", "death"] as const)] : [];
+  const faults = isFaulty
+    ? [draw.pick(["none", "none", "none", "slow", "cut", "death"] as const)]
+    : [];
   const handle = async ({ id, isPoison }: Message, claim: KvDelivery) => {
     if (death.signal.aborted) return;
     const delivery = { listener, atMs: user.nowMs(), heldMs: 0, isHandled: false };
@@ -81,9 +89,14 @@ async function listen(user: User, { checker, end, isFaulty }: Listening): Promis
       user.options.hit?.("a listener dies with a message");
       return death.abort();
     }
-    while (fault === "slow" && user.nowMs() < delivery.atMs + 2 * LEASE_MS) {
-      if (!claim.signal.aborted) delivery.heldMs = user.nowMs();
-      await user.sleep(200);
+    if (fault === "slow" || fault === "cut") {
+      isCutOff = fault === "cut";
+      rival = listen(user, { checker, end: user.sleep(SLOW_MS), isFaulty: false });
+      rival.catch(() => {});
+      for (; user.nowMs() < delivery.atMs + SLOW_MS; await user.sleep(200)) {
+        if (!claim.signal.aborted) delivery.heldMs = user.nowMs();
+      }
+      isCutOff = false;
     }
     if (isPoison) throw new Error("Poison");
     delivery.isHandled = true;
@@ -96,17 +109,18 @@ async function listen(user: User, { checker, end, isFaulty }: Listening): Promis
     if (!death.signal.aborted) throw error;
   });
   if (!death.signal.aborted) listener.aliveMs = Infinity;
+  await rival;
 }
 
 /** Returns a `fetch` that notes how long each write of a listener takes. */
-function timedFetch(user: User, listener: Listener): Fetch {
+function timed(send: Fetch, { user, listener }: { user: User; listener: Listener }): Fetch {
   return async (url, init) => {
     const key = new Headers(init.headers).get("idempotency-key");
-    if (key === null) return await user.options.fetch(url, init);
+    if (key === null) return await send(url, init);
     listener.aliveMs = user.nowMs();
     const write = listener.writes.get(key) ?? { fromMs: user.nowMs(), toMs: Infinity };
     listener.writes.set(key, write);
-    const head = await user.options.fetch(url, init);
+    const head = await send(url, init);
     const response = new Response(await head.bytes(), head);
     if (response.ok) write.toMs = user.nowMs();
     return response;

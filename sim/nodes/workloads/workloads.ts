@@ -6,7 +6,7 @@ import { COUNTERS } from "./counters.ts";
 import { DENO_KV } from "./deno_kv.ts";
 import { EXPIRY } from "./expiry.ts";
 import { LEASES } from "./leases.ts";
-import { LOCKS } from "./locks.ts";
+import { LOCKS, LOST_LOCKS } from "./locks.ts";
 import { NUMBERS } from "./numbers.ts";
 import { PLAIN_HTTP } from "./plain_http.ts";
 import { QUEUES } from "./queues.ts";
@@ -31,6 +31,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "leases": LEASES,
   "expiry": EXPIRY,
   "locks": LOCKS,
+  "lost-locks": LOST_LOCKS,
   "deno-kv": DENO_KV,
   "queues": QUEUES,
   "access": ACCESS,

@@ -50,7 +50,7 @@ export const WORKLOADS: readonly Mutant[] = [
     file: "client/lease/hold.ts",
     anchor: "expiresLocally: true,",
     replacement: "expiresLocally: false,",
-    killer: found("I76", ["late-clients"]),
+    killer: found("I76", ["lost-locks"]),
   },
   {
     row: "own 294",
@@ -58,7 +58,7 @@ export const WORKLOADS: readonly Mutant[] = [
     file: "client/denokv/queue/held_claim.ts",
     anchor: "for (const delivery of this.deliveries.values()) delivery.lose(loss);",
     replacement: "",
-    killer: found("I76", ["queues", "late-clients"]),
+    killer: found("I76", ["queues"]),
   },
   {
     row: "own 295",
@@ -82,7 +82,7 @@ export const WORKLOADS: readonly Mutant[] = [
     file: "client/lease/mutex.ts",
     anchor: "if (first === undefined) return revision;",
     replacement: "if (others.length === 0) return revision;",
-    killer: found("I76", ["late-clients"]),
+    killer: found("I76", ["lost-locks"]),
   },
   {
     row: "own 298",
