@@ -23,7 +23,8 @@ export function realUser(options: RealUserOptions): User {
   const client = Deno.createHttpClient({ caCerts: ca ? [ca] : [], http1: !http2, http2 });
   const send: Fetch = (url, init) => fetch(url, { ...init, client });
   const way = transport !== "WebSocket" ? { fetch: send } : ca ? { tls: { ca } } : {};
-  const connect = { timers: systemTimers, timeoutMs: 60_000, ...way, ...given };
+  const timers = { ...systemTimers, dateMs: Date.now };
+  const connect = { timers, timeoutMs: 60_000, ...way, ...given };
   const resources = new AsyncDisposableStack();
   resources.use(client);
   return new User({ connect, fetch: send, draw, protocol: PROTOCOLS[protocol] }, resources);

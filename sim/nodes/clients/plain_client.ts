@@ -48,8 +48,9 @@ export class PlainClient implements StoreClient {
   /** Sends a request, and reads its whole response. */
   fetch(target: string, init: RequestInit = {}): Promise<Response> {
     const timeout = `${target.includes("?") ? "&" : "?"}timeout=${this.#options.timeoutMs}ms`;
+    const timed = target === "/metrics" ? target : target + timeout;
     return withDeadline(this.#options, async (signal) => {
-      const head = await this.#send(target + timeout, { ...init, signal });
+      const head = await this.#send(timed, { ...init, signal });
       return new Response(await head.bytes().catch(throwNoResponse), head);
     });
   }

@@ -2,18 +2,20 @@
 
 import { assertEquals } from "@std/assert";
 import type { Fetch } from "@raftkv/client";
-import type { DenoKv, KvDelivery } from "@raftkv/denokv";
+import { type DenoKv, type KvDelivery, openKv } from "@raftkv/denokv";
 import { allEnded } from "./checkers/failures.ts";
 import { type Listener, type Message, QueueChecker } from "./checkers/queue_checker.ts";
 import type { User } from "./user.ts";
 import type { Workload } from "./workload.ts";
 
+const HOUR_MS = 3_600_000;
 const LEASE_MS = 4_000;
 /** The time of a slow handler, in which another listener can end a lease that is not renewed. */
 const SLOW_MS = 1.75 * LEASE_MS;
 const MESSAGES_PER_WRITE_MAX = 50;
 /** The writes of a step, in a usual run and in one that must pass a number of messages. */
 const WRITES = { few: 2, many: 300 };
+const BACKLOG_MAX = 5_000;
 
 /** Each step enqueues messages beside a listener of its own. */
 export const QUEUES: Workload = {
@@ -28,15 +30,19 @@ export const QUEUES: Workload = {
       summary: () => `${checker.acknowledged} messages so far`,
       async step(user) {
         await using kv = await user.openKv("own");
-        const length = isUnfinished() ? WRITES.many : WRITES.few;
+        const isHurried = isUnfinished() && (await kv.queueStats()).ready < BACKLOG_MAX;
+        const length = isHurried ? WRITES.many : WRITES.few;
         const writes = Array.from({ length }, () => enqueue(kv, { user, checker }));
         const end = user.sleep(user.draw.between(200, LEASE_MS));
         await allEnded([...writes, listen(user, { checker, end, isFaulty: true })]);
       },
       async verify(user) {
         await using kv = await user.openKv("own");
-        const end = untilEmpty(kv, user);
-        await allEnded([end, listen(user, { checker, end, isFaulty: false })]);
+        // A message that was lost twice may wait for an hour, by the clocks of the listeners.
+        for (let aheadMs = HOUR_MS; !await isEmpty(kv); aheadMs += HOUR_MS) {
+          const end = waitForEmpty(kv, user);
+          await allEnded([end, listen(user, { checker, end, isFaulty: false, aheadMs })]);
+        }
         const failed = await failedIn(kv);
         if (failed.size > 0) user.options.hit?.("a message uses up its attempts");
         checker.check(failed, { mayBeFull });
@@ -64,9 +70,14 @@ interface Listening {
   readonly end: Promise<void>;
   /** Whether its first handler may outlast the lease, be cut off, or die with the listener. */
   readonly isFaulty: boolean;
+  /** The time by which its date is ahead. */
+  readonly aheadMs?: number;
 }
 
-async function listen(user: User, { checker, end, isFaulty }: Listening): Promise<void> {
+async function listen(
+  user: User,
+  { checker, end, isFaulty, aheadMs = 0 }: Listening,
+): Promise<void> {
   const { draw } = user;
   const listener: Listener = { leaseMs: LEASE_MS, aliveMs: 0, writes: new Map() };
   const death = new AbortController();
@@ -75,7 +86,9 @@ async function listen(user: User, { checker, end, isFaulty }: Listening): Promis
     isCutOff ? Promise.reject(new TypeError("Network is down")) : user.options.fetch(url, init);
   await using program = user.mortal(death.signal, timed(send, { user, listener }));
   let rival = Promise.resolve();
-  await using kv = await program.openKv("own");
+  const { connect, connect: { timers } } = program.options;
+  const dateMs = () => timers.dateMs!() + aheadMs;
+  await using kv = await openKv({ ...connect, timers: { ...timers, dateMs }, database: "own" });
   const faults = isFaulty
     ? [draw.pick(["none", "none", "none", "slow", "cut", "death"] as const)]
     : [];
@@ -104,7 +117,8 @@ async function listen(user: User, { checker, end, isFaulty }: Listening): Promis
   const stop = new AbortController();
   void Promise.allSettled([end]).then(() => stop.abort());
   death.signal.addEventListener("abort", () => void kv.close());
-  const options = { leaseMs: LEASE_MS, concurrency: draw.pick([3, 100]), signal: stop.signal };
+  const concurrency = isFaulty ? draw.pick([3, 100]) : 100;
+  const options = { leaseMs: LEASE_MS, concurrency, signal: stop.signal };
   await kv.listenQueue(handle, { ...options, onError: () => {} }).catch((error) => {
     if (!death.signal.aborted) throw error;
   });
@@ -127,12 +141,15 @@ function timed(send: Fetch, { user, listener }: { user: User; listener: Listener
   };
 }
 
-async function untilEmpty(kv: DenoKv, user: User): Promise<void> {
-  for (;;) {
-    const { ready, delayed, running } = await kv.queueStats();
-    if (ready + delayed + running === 0) return;
-    await user.sleep(500);
-  }
+async function isEmpty(kv: DenoKv): Promise<boolean> {
+  const { ready, delayed, running } = await kv.queueStats();
+  return ready + delayed + running === 0;
+}
+
+/** Waits until the queue is empty, or a listener has had the time to end the leases of dead ones. */
+async function waitForEmpty(kv: DenoKv, user: User): Promise<void> {
+  const endMs = user.nowMs() + 3 * LEASE_MS;
+  while (user.nowMs() < endMs && !await isEmpty(kv)) await user.sleep(300);
 }
 
 /** Returns the lost attempts of each message that was given up. */
