@@ -136,7 +136,7 @@ export const NODES: readonly Mutant[] = [
     file: "server/service/watches/revision_feed.ts",
     anchor: "    watch.session.onWoken(watch);\n",
     replacement: "",
-    killer: nodeSeeds(["I27"], { only: [], plan: ["3 nodes", "latest version"] }),
+    killer: nodeSeeds(["I27", "I39"], { only: [], plan: ["3 nodes", "latest version"] }),
   },
   {
     row: "own 230",

@@ -1,22 +1,10 @@
 // Bugs that a program notices. The workloads must find them on whole nodes, in a few seeds that have only
 // the named faults and workloads.
 
-import type { Killer, Mutant } from "../mutant.ts";
+import { type Mutant, nodeSeeds } from "../mutant.ts";
 
-const found = (
-  rule: string,
-  only: readonly string[],
-  { plan = "3 nodes", stormMsMax = 30_000 } = {},
-): Killer => ({
-  harness: "nodes",
-  seeds: 20,
-  plan: [plan, "latest version"],
-  stormMsMax,
-  only,
-  rules: [rule],
-});
-
-const SHORT = { stormMsMax: 5_000 };
+const THREE = { plan: ["3 nodes", "latest version"] };
+const SHORT = { ...THREE, stormMsMax: 5_000 };
 
 /** All of them. */
 export const WORKLOADS: readonly Mutant[] = [
@@ -26,7 +14,7 @@ export const WORKLOADS: readonly Mutant[] = [
     file: "client/watch/own_store_watch.ts",
     anchor: "  return async function* (",
     replacement: "  if (open) return open;\n  return async function* (",
-    killer: found("I78", ["failover"], SHORT),
+    killer: nodeSeeds(["I78"], { ...SHORT, only: ["failover"] }),
   },
   {
     row: "own 291",
@@ -34,7 +22,7 @@ export const WORKLOADS: readonly Mutant[] = [
     file: "client/http/discovery.ts",
     anchor: "if (!isLearning) return;",
     replacement: "if (!isLearning || this.#membersIndex.learned >= 0) return;",
-    killer: found("I78", ["turnover"], SHORT),
+    killer: nodeSeeds(["I78"], { ...SHORT, only: ["turnover"] }),
   },
   {
     row: "own 292",
@@ -42,7 +30,7 @@ export const WORKLOADS: readonly Mutant[] = [
     file: "client/http/discovery.ts",
     anchor: "if (!isLearning) return;",
     replacement: "",
-    killer: found("I78", ["crash"], SHORT),
+    killer: nodeSeeds(["I78"], { ...SHORT, only: ["crash"] }),
   },
   {
     row: "own 293",
@@ -50,7 +38,7 @@ export const WORKLOADS: readonly Mutant[] = [
     file: "client/lease/hold.ts",
     anchor: "expiresLocally: true,",
     replacement: "expiresLocally: false,",
-    killer: found("I76", ["lost-locks"]),
+    killer: nodeSeeds(["I76"], { ...THREE, only: ["lost-locks"] }),
   },
   {
     row: "own 294",
@@ -58,7 +46,7 @@ export const WORKLOADS: readonly Mutant[] = [
     file: "client/denokv/queue/held_claim.ts",
     anchor: "for (const delivery of this.deliveries.values()) delivery.lose(loss);",
     replacement: "",
-    killer: found("I76", ["queues"]),
+    killer: nodeSeeds(["I76"], { ...THREE, only: ["queues"] }),
   },
   {
     row: "own 295",
@@ -66,7 +54,7 @@ export const WORKLOADS: readonly Mutant[] = [
     file: "client/denokv/queue/reaper.ts",
     anchor: "[...await Promise.all(returned), SIGNAL]",
     replacement: "[SIGNAL]",
-    killer: found("I77", ["queues"]),
+    killer: nodeSeeds(["I77"], { ...THREE, only: ["queues"] }),
   },
   {
     row: "own 296",
@@ -74,7 +62,7 @@ export const WORKLOADS: readonly Mutant[] = [
     file: "client/denokv/queue/reaper.ts",
     anchor: "silentMs >= leaseTermsOf(lease).leaseMs",
     replacement: "silentMs >= 0",
-    killer: found("I77", ["queues"]),
+    killer: nodeSeeds(["I77"], { ...THREE, only: ["queues"] }),
   },
   {
     row: "own 297",
@@ -82,7 +70,7 @@ export const WORKLOADS: readonly Mutant[] = [
     file: "client/lease/mutex.ts",
     anchor: "if (first === undefined) return revision;",
     replacement: "if (others.length === 0) return revision;",
-    killer: found("I76", ["lost-locks"]),
+    killer: nodeSeeds(["I76"], { ...THREE, only: ["lost-locks"] }),
   },
   {
     row: "own 298",
@@ -90,7 +78,7 @@ export const WORKLOADS: readonly Mutant[] = [
     file: "client/http/retry.ts",
     anchor: 'case "lost":\n      return "unknown";',
     replacement: 'case "lost":\n      return "not_applied";',
-    killer: found("I21", ["late-clients"]),
+    killer: nodeSeeds(["I21"], { ...THREE, only: ["late-clients"] }),
   },
   {
     row: "own 299",
@@ -98,7 +86,7 @@ export const WORKLOADS: readonly Mutant[] = [
     file: "client/http/requester.ts",
     anchor: "withKey(call, slot), history)",
     replacement: "history.attempts > 0 ? call : withKey(call, slot), history)",
-    killer: found("I22", ["last-word", "reset"]),
+    killer: nodeSeeds(["I22"], { ...THREE, only: ["last-word", "reset"] }),
   },
   {
     row: "own 300",
@@ -106,7 +94,7 @@ export const WORKLOADS: readonly Mutant[] = [
     file: "client/watch/watcher.ts",
     anchor: "position.next = message.revision + 1;",
     replacement: "position.next = message.revision;",
-    killer: found("I27", ["reset", "watches"]),
+    killer: nodeSeeds(["I27"], { ...THREE, only: ["reset", "watches"] }),
   },
   {
     row: "own 301",
@@ -114,7 +102,7 @@ export const WORKLOADS: readonly Mutant[] = [
     file: "client/watch/watcher.ts",
     anchor: "handled.revision + (key === undefined ? 1 : 0)",
     replacement: "handled.revision + 1",
-    killer: found("I27", ["slow-cpu"]),
+    killer: nodeSeeds(["I27"], { ...THREE, only: [] }),
   },
   {
     row: "own 302",
@@ -122,7 +110,7 @@ export const WORKLOADS: readonly Mutant[] = [
     file: "server/service/watches/range_watch.ts",
     anchor: "messages.push(",
     replacement: "messages.unshift(",
-    killer: found("I27", ["slow-cpu"], { plan: "short history" }),
+    killer: nodeSeeds(["I27"], { only: [], plan: ["short history", "latest version"] }),
   },
   {
     row: "own 303",
@@ -130,7 +118,7 @@ export const WORKLOADS: readonly Mutant[] = [
     file: "server/auth/guard.ts",
     anchor: "if (lacking === null) return null;",
     replacement: 'if (lacking?.kind !== "token") return null;',
-    killer: found("I43", ["access"], SHORT),
+    killer: nodeSeeds(["I43"], { ...SHORT, only: ["access"] }),
   },
   {
     row: "own 304",
@@ -143,7 +131,7 @@ export const WORKLOADS: readonly Mutant[] = [
       anchor: 'consistency === "stale" ? tooStale(thrown) : thrown',
       replacement: "thrown",
     }],
-    killer: found("I57", ["stop", "partition"]),
+    killer: nodeSeeds(["I57"], { ...THREE, only: ["stop", "partition"] }),
   },
   {
     row: "own 305",
@@ -155,6 +143,6 @@ export const WORKLOADS: readonly Mutant[] = [
       return this.#with({ then: this.#then.slice(1) }).commit(options) as never;
     }
     const response = await this.#send({`,
-    killer: found("I30", ["transactions"], SHORT),
+    killer: nodeSeeds(["I30"], { ...SHORT, only: ["transactions"] }),
   },
 ];
