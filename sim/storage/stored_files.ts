@@ -136,7 +136,9 @@ export class StoredFiles {
   }
 
   #named(kind: keyof typeof SUFFIXES): string[] {
-    return this.#vfs.fileNames(this.#path).filter((name) => name.endsWith(SUFFIXES[kind]));
+    return this.#vfs.fileNames(this.#path).filter((name) =>
+      name.endsWith(SUFFIXES[kind]) && !name.startsWith("audit")
+    );
   }
 
   #length(name: string): number {

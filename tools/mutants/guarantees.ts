@@ -12,6 +12,8 @@ export const GUARANTEES: Readonly<Record<string, readonly [Evidence, ...Evidence
   "Durability": [
     ["I9", "a leader counts its own entries before its disk has them"],
     ["I19", "a follower acknowledges entries before its disk has them"],
+    ["I19", "the loop sends only the acknowledgements of entries before the sync"],
+    ["I33", "the log ignores a failed sync"],
     ["test", "a batch is acknowledged before it is synced"],
   ],
   "Total order": [["I13", "a command means something else on a node"]],
@@ -74,6 +76,8 @@ export const GUARANTEES: Readonly<Record<string, readonly [Evidence, ...Evidence
   "Clocks": [
     ["I28", "leases count by the system clock"],
     ["I52", "deadlines pass by the leader's clock alone"],
+    ["I83", "one wrong clock decides the deadlines of keys"],
+    ["I83", "a node does not notice a change of its date"],
     ["I52", "the date of tokens stays ahead"],
     ["test", "a node dates tokens by its own clock"],
   ],

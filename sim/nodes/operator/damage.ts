@@ -135,7 +135,9 @@ function flipped(bytes: Uint8Array, dice: Dice): Uint8Array {
 }
 
 function namesOn({ drive }: Machine, suffix: string): string[] {
-  return drive.files.fileNames(DATA).filter((name) => name.endsWith(suffix));
+  return drive.files.fileNames(DATA).filter((name) =>
+    name.endsWith(suffix) && !name.startsWith("audit")
+  );
 }
 
 function rewrite(

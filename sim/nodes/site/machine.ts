@@ -108,7 +108,7 @@ export class Machine {
   /** Whether its node runs, with no fault of the machine. */
   get isHealthy(): boolean {
     return this.run?.process.isPaused === false && this.drive.extraMs === 0 && !this.drive.isFull &&
-      this.#slowness === 1;
+      this.drive.fails === null && this.#slowness === 1;
   }
 
   /** Slows the processor down by a factor; 1 for its usual speed. */
