@@ -9,6 +9,10 @@ interface Node {
   readonly storeId?: string | null;
   readonly leaderId?: string | null;
   readonly term?: number;
+  /** The member that it runs as, if that is not the name in its URL. */
+  readonly id?: string;
+  /** Its revision before and after a linearizable read. */
+  readonly revisions?: readonly [number, number];
   readonly members?: readonly string[];
   readonly misses?: readonly string[];
   /** The result of a linearizable read, if not a plain success. */
@@ -22,10 +26,14 @@ function clientOf(nodeId: string, node: Node): Client {
   let { term = 2 } = node;
   const names = { nodeId, clusterId: "c", leaderId };
   const nodes = members.map((id) => ({ id, url: urlOf(id), reachable: !misses.includes(id) }));
+  const nodesAt = (revision?: number) =>
+    nodes.map((each) => ({ ...each, ...revision && { revision } }));
+  let shown = nodesAt(node.revisions?.[0]);
   const client: Pick<Client, "health" | "status" | "members"> = {
     health: () => Promise.resolve({ ...names, status: "ok", role: "follower" }),
-    status: () => Promise.resolve({ ...names, ...storeId && { storeId }, term, nodes }),
+    status: () => Promise.resolve({ ...names, ...storeId && { storeId }, term, nodes: shown }),
     members: () => {
+      shown = nodesAt(node.revisions?.[1]);
       if (node.read === "next term") term++;
       if (node.read === "failure") {
         throw new KvError("Late", { code: "timeout", retryable: true, outcome: "not_applied" });
@@ -41,7 +49,7 @@ async function verdictOn(
   given = Object.keys(nodes),
 ): Promise<Verdict> {
   const clients = new Map(
-    Object.entries(nodes).map(([id, node]) => [urlOf(id), clientOf(id, node)]),
+    Object.entries(nodes).map(([id, node]) => [urlOf(id), clientOf(node.id ?? id, node)]),
   );
   const responses = await survey(
     given.map(urlOf),
@@ -87,6 +95,14 @@ Deno.test("two leaders that each confirm a quorum are critical", async () => {
     assertEquals(findings.map(({ level }) => level), ["critical"]);
     assertMatch(findings[0]!.problem, /^2 leaders each confirm a quorum/);
   }
+});
+
+Deno.test("a copy that leads in its original's term is critical, and a second URL of the leader is not", async () => {
+  const findingsFor = async (revisions: readonly [number, number]) =>
+    (await verdictOn({ n2: { revisions: [9, 9] }, other: { id: "n2", revisions } })).findings;
+  const [finding] = await findingsFor([7, 8]);
+  assertMatch(`${finding?.level}: ${finding?.problem}`, /^critical: 2 leaders each confirm/);
+  assertEquals(await findingsFor([7, 9]), []);
 });
 
 Deno.test("a leader that an election has deposed is no second leader", async () => {

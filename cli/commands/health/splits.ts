@@ -9,6 +9,8 @@ export interface NodeView extends View {
   readonly endpoint: string;
   /** Whether it has served a linearizable read in the same term, after all nodes had been seen. */
   readonly isLeaderConfirmed?: boolean;
+  /** Whether that read lacked a revision that a leader with the same id and term had shown before. */
+  readonly lacksWrites?: boolean;
 }
 
 /** The nodes of one store, or those that follow one leader. */
@@ -32,11 +34,26 @@ export function splitsIn(views: readonly NodeView[]): readonly Split[] {
 
 /** Returns the sides of each store whose nodes name several leaders, as they also do in an election. */
 export function rivalLeadersIn(views: readonly NodeView[]): readonly (readonly Side[])[] {
-  // A copy of a member has its id, so the term counts too.
-  const leaderOf = ({ status }: NodeView) => `${status?.leaderId} ${status?.term}`;
+  // A copy of a member has its id, and may even have its term.
+  const leaderOf = ({ status, lacksWrites = false }: NodeView) =>
+    `${status?.leaderId} ${status?.term} ${lacksWrites}`;
   return storesIn(views.filter(isServing))
     .map((store) => [...Map.groupBy(store, leaderOf).values()])
     .filter((sides) => sides.length > 1);
+}
+
+/** Returns the leaders that have the id and term of this leader: it itself at any URL, and its copies. */
+export function namesakesOf(view: NodeView, views: readonly NodeView[]): readonly NodeView[] {
+  const { nodeId, term } = view.status ?? {};
+  const store = storesIn(views.filter(isServing)).find((side) => side.includes(view)) ?? [];
+  return store.filter(({ status }) =>
+    status!.nodeId === nodeId && status!.leaderId === nodeId && status!.term === term
+  );
+}
+
+/** Returns the revision of the node that has responded, or 0. */
+export function ownRevisionOf(view: NodeView): number {
+  return ownStatusOf(view)?.revision ?? 0;
 }
 
 /** Returns the URL that a node has in its own member list, or else its endpoint. */

@@ -1,7 +1,7 @@
 // Asks the nodes for what `raftkv health` judges.
 
 import { type Client, KvError } from "@raftkv/client";
-import { type NodeView, ownUrlOf, rivalLeadersIn } from "./splits.ts";
+import { namesakesOf, type NodeView, ownRevisionOf, ownUrlOf, rivalLeadersIn } from "./splits.ts";
 import type { View } from "./views.ts";
 
 /** An endpoint that did not respond, and the reason. */
@@ -35,13 +35,20 @@ export async function survey(
   const given = await requestEach(endpoints, examine);
   const probe = (client: Client) => examine(client, { timeoutMs: PROBE_MS_MAX });
   const found = viewsIn(await requestEach(missedUrlsIn(given), probe));
-  const rivals = rivalLeadersIn([...viewsIn(given), ...found]).flat(2);
+  const views = [...viewsIn(given), ...found];
+  const opposed = rivalLeadersIn(views).flat(2);
+  const rivals = views.filter((view) =>
+    opposed.includes(view) || namesakesOf(view, views).length > 1
+  );
   // These reads begin after all leaders were seen, so one that an election has deposed fails its read.
   const later = viewsIn(await requestEach(rivals.map(({ endpoint }) => endpoint), readQuorum));
   const withQuorum = (view: NodeView): NodeView => {
     const { status } = later.find(({ endpoint }) => endpoint === view.endpoint) ?? {};
     const isConfirmed = status !== undefined && status.term === view.status?.term;
-    return isConfirmed ? { ...view, isLeaderConfirmed: true } : view;
+    if (!isConfirmed) return view;
+    const revision = ownRevisionOf({ ...view, status });
+    const lacksWrites = namesakesOf(view, views).some((each) => ownRevisionOf(each) > revision);
+    return { ...view, isLeaderConfirmed: true, lacksWrites };
   };
   return {
     given: given.map((each) => "error" in each ? each : withQuorum(each)),

@@ -49,8 +49,14 @@ export async function checkTwoStoresNamed(
   const terms = () => machines.map(({ run }) => run?.status?.term).join();
   const before = terms();
   if (!await allServe(operator, machines)) return;
+  const revision = Math.max(...machines.map(({ run }) => run?.status?.revision ?? 0));
   const findings = await runHealth(operator, machines);
   if (!await allServe(operator, machines) || terms() !== before) return;
+  // Copies with one id and one term look like one node at two URLs, unless one lacks a revision.
+  const names = new Set(
+    machines.map(({ nodeId, isStray, run }) => `${nodeId} ${isStray} ${run?.status?.term}`),
+  );
+  if (names.size === 1 && machines.every(({ run }) => run!.status!.revision >= revision)) return;
   const isHarmful = (finding: Finding) =>
     /raftkv recover|snapshot restore|replace it/.test(finding.remedy) ||
     machines.some((machine) => !machine.isStray && saysToStop(finding, machine));
