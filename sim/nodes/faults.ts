@@ -90,7 +90,8 @@ export const FAULTS: readonly Fault[] = [
     what: "while all other nodes run, one stays down until a check of progress needs it",
     share: 0.7,
     cause(site, { machine }) {
-      if ([...site.members].every(({ run }) => run !== null)) machine.cutPower();
+      // No check or procedure begins until all founders have had a leader.
+      if (site.isSetUp && [...site.members].every(({ run }) => run !== null)) machine.cutPower();
       return Promise.resolve();
     },
   },

@@ -133,7 +133,9 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
     what: "a machine from a member's image runs beside it, with or without its data",
     share: 0.4,
     async run(job) {
-      const original = job.take("restart");
+      // The member with the largest id dials nobody, so no peer can refuse its clone.
+      const byId = [...job.site.members].sort((a, b) => `${a.nodeId}` < `${b.nodeId}` ? -1 : 1);
+      const original = job.take("restart", job.dice.chance(0.5) ? byId.slice(-1) : byId);
       if (original === undefined) return;
       const clone = job.site.addMachine();
       clone.flags = original.flags;

@@ -39,6 +39,7 @@ export class Payments implements Load {
   readonly #dice: Dice;
   readonly #attempts = new Map<string, Attempt>();
   #lastAcknowledged: string | null = null;
+  #isRacing = false;
 
   constructor(site: Site, program: BankProgram, name: string) {
     this.#site = site;
@@ -48,6 +49,7 @@ export class Payments implements Load {
   }
 
   async act(): Promise<void> {
+    if (this.#isVersionDue() && !this.#isRacing) return await this.#raceVersion();
     const machine = this.#dice.pick([...this.#site.members].filter(({ isStray }) => !isStray));
     if (machine === undefined) return;
     await (this.hasRefunds || this.#dice.chance(0.75) ? this.#pay(machine) : this.#query(machine));
@@ -75,6 +77,30 @@ export class Payments implements Load {
     if (sum !== Number(books.total)) {
       world.fail("exactlyOnce", `The receipts add up to ${sum}, and the total is ${books.total}`);
     }
+  }
+
+  /** Whether all members have got a release under whose version no command was applied yet. */
+  #isVersionDue(): boolean {
+    const { installed, version } = this.#program;
+    const { members, plan } = this.#site;
+    return plan.versionMax === null &&
+      [...members].every((each) => (installed.get(each) ?? 0) > version);
+  }
+
+  /** Pays whenever the leader has an entry to commit, which may be the one that raises the version. */
+  async #raceVersion(): Promise<void> {
+    const { world, plan } = this.#site;
+    const request = { what: "the payments before a new version" };
+    this.open.add(request);
+    this.#isRacing = true;
+    for (const endMs = world.nowMs + CALL_MS; world.nowMs < endMs && this.#isVersionDue();) {
+      await world.sleep(plan.latencyMs + plan.syncMs);
+      const { leader } = this.#site;
+      const status = leader?.run?.status;
+      if (status && status.lastIndex > status.appliedIndex) await this.#pay(leader);
+    }
+    this.#isRacing = false;
+    this.open.delete(request);
   }
 
   async #pay(machine: Machine): Promise<void> {

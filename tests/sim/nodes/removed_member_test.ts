@@ -13,7 +13,9 @@ Deno.test("a removed member exits, although a member links with it before it has
   withThreeNodes((site, storm) =>
     storm.finish("clone", async (job) => {
       const { world, network } = site;
-      const [original, member, removed] = [...site.members] as [Machine, Machine, Machine];
+      // Of two nodes, the one with the smaller id dials.
+      const byId = [...site.members].sort((a, b) => a.nodeId! < b.nodeId! ? -1 : 1);
+      const [original, removed, member] = byId as [Machine, Machine, Machine];
       const clone = site.addMachine();
       clone.flags = original.flags;
       clone.mount(original.copyVolume());

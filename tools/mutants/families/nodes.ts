@@ -11,7 +11,7 @@ export const NODES: readonly Mutant[] = [
     file: "server/membership/introductions.ts",
     anchor: "if (!mayAdmit(this.#options, sender)) return;",
     replacement: 'if (id !== "") return;',
-    killer: nodeSeeds(["I38"], { only: ["replace", "add", "outage", "stop"], plan: ["3 nodes"] }),
+    killer: nodeSeeds(["I38"], { only: ["replace", "outage"], plan: ["3 nodes"] }),
   },
   {
     row: "own 201",
@@ -128,7 +128,7 @@ export const NODES: readonly Mutant[] = [
     file: "server/node/start_node.ts",
     anchor: "isMoved || known.length > 1",
     replacement: "isMoved",
-    killer: nodeSeeds(["I56"], { only: ["clone"], plan: ["3 nodes, grown from one"] }),
+    killer: nodeSeeds(["I56"], { only: ["clone"], plan: ["3 nodes"] }),
   },
   {
     row: "own 211",
@@ -266,7 +266,7 @@ export const NODES: readonly Mutant[] = [
     ],
     killer: machineSeeds(["I61", "I66"], {
       only: ["upgrade"],
-      plan: ["5 nodes", "latest version"],
+      plan: ["3 nodes", "latest version"],
     }),
   },
   {
