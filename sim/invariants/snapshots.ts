@@ -18,6 +18,8 @@ export class Snapshots implements Rule {
 
   onSnapshot({ id }: ObservableNode, meta: SnapshotMeta): void {
     const { last, configuration } = meta;
+    // An operator may ask for a snapshot before the node has applied an entry.
+    if (last.index === 0) return;
     const committed = this.#globalLog.committedTerm(last.index);
     invariant(
       committed === last.term,

@@ -52,8 +52,8 @@ export type Killer =
 /** The runs in which a bug is likely to show. */
 type Focus = Pick<Extract<Killer, { seeds: number }>, "only" | "plan" | "stormMsMax">;
 
-/** A bug that every fifth run shows outlives so many about once in a million searches. */
-const FOCUSED_SEEDS = 60;
+/** A bug that every eighth run shows outlives so many about once in a million searches. */
+const FOCUSED_SEEDS = 100;
 
 /** Returns a search in runs of whole nodes, one of which must break one of these rules. */
 export function nodeSeeds(rules: readonly string[], focus: Focus): Killer {

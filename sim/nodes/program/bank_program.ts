@@ -56,6 +56,7 @@ export class BankProgram implements Application {
     this.#newest.set(host, Math.max(release, this.#newest.get(host) ?? 0));
     let lastVersion = 1;
     const onApply = ({ version }: ApplyContext) => {
+      lastVersion = Math.max(lastVersion, machine.version);
       if (version < lastVersion || version > release) {
         const what = `version ${version} after ${lastVersion}, with release ${release}`;
         this.#world.fail("machineVersion", `${host.name} applies ${what}`);

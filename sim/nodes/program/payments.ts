@@ -87,7 +87,7 @@ export class Payments implements Load {
       [...members].every((each) => (installed.get(each) ?? 0) > version);
   }
 
-  /** Pays whenever the leader has an entry to commit, which may be the one that raises the version. */
+  /** Pays at each member whenever the leader has an entry to commit, which may be the one that raises the version. */
   async #raceVersion(): Promise<void> {
     const { world, plan } = this.#site;
     const request = { what: "the payments before a new version" };
@@ -95,9 +95,11 @@ export class Payments implements Load {
     this.#isRacing = true;
     for (const endMs = world.nowMs + CALL_MS; world.nowMs < endMs && this.#isVersionDue();) {
       await world.sleep(plan.latencyMs + plan.syncMs);
-      const { leader } = this.#site;
-      const status = leader?.run?.status;
-      if (status && status.lastIndex > status.appliedIndex) await this.#pay(leader);
+      const status = this.#site.leader?.run?.status;
+      if (!status || status.lastIndex === status.appliedIndex) continue;
+      await Promise.all(
+        [...this.#site.members].filter(({ isStray }) => !isStray).map((each) => this.#pay(each)),
+      );
     }
     this.#isRacing = false;
     this.open.delete(request);

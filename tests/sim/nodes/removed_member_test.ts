@@ -1,7 +1,9 @@
 // A removed member that has elected a leader together with a clone.
 
 import { assert } from "@std/assert";
+import { connect } from "@raftkv/client";
 import { SERVING_MS_MAX } from "../../../sim/nodes/checks/serving.ts";
+import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
 import { remove, shutDown } from "../../../sim/nodes/operator/repair.ts";
 import type { Machine } from "../../../sim/nodes/site/machine.ts";
 import { withThreeNodes } from "./three_nodes.ts";
@@ -32,7 +34,15 @@ Deno.test("a removed member exits, although a member links with it before it has
       removed.start();
       const { process } = removed.run!;
       process.mayDial = (to) => to !== member.address;
-      await world.sleep(BETWEEN_REQUESTS_MS);
+      const between = world.sleep(BETWEEN_REQUESTS_MS);
+      await job.ready(clone);
+      // As a leader, the removed node would show the member a log that contradicts its own.
+      await using kv = connect({
+        ...connectOptionsOf(job.operator.programFor([clone.url])),
+        discover: false,
+      });
+      await kv.moveLeader(clone.nodeId!);
+      await between;
       process.mayDial = () => true;
       assert(await world.until(() => member.run!.peers.has(removed.nodeId!), SERVING_MS_MAX));
       assert(await world.until(() => removed.hasFailed, SERVING_MS_MAX), site.describe());

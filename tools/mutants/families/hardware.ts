@@ -133,7 +133,7 @@ export const HARDWARE: readonly Mutant[] = [
     replacement: "clock.dateMs()",
     killer: nodeSeeds(["I83"], {
       only: ["clock-jump"],
-      plan: ["3 nodes", "latest version"],
+      plan: ["1 nodes", "latest version"],
       stormMsMax: 1_000,
     }),
   },

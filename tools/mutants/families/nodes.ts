@@ -66,7 +66,7 @@ export const NODES: readonly Mutant[] = [
     file: "client/http/attempt.ts",
     anchor: "fetchOnce === null ? resendingSender(send) : senderOn(fetchOnce)",
     replacement: "send",
-    killer: nodeSeeds(["I21", "I23"], { only: ["last-word"], plan: ["3 nodes"] }),
+    killer: nodeSeeds(["I21", "I22", "I23", "I29"], { only: ["last-word"], plan: ["1 nodes"] }),
   },
   {
     row: "own 205",
@@ -117,10 +117,7 @@ export const NODES: readonly Mutant[] = [
     file: "core/replica/forwarding_queue.ts",
     anchor: "of this.#forwarded.onTermApplied(term)) this.retry(this.#take(request));",
     replacement: "of this.#forwarded.onTermApplied(term)) void request;",
-    killer: nodeSeeds(["I58"], {
-      only: ["crash", "partition", "move-leader"],
-      plan: ["3 nodes", "latest version"],
-    }),
+    killer: nodeSeeds(["I58"], { only: ["crash"], plan: ["5 nodes", "latest version"] }),
   },
   {
     row: "own 210",
@@ -266,7 +263,7 @@ export const NODES: readonly Mutant[] = [
     ],
     killer: machineSeeds(["I61", "I66"], {
       only: ["upgrade"],
-      plan: ["3 nodes", "latest version"],
+      plan: ["5 nodes", "latest version"],
     }),
   },
   {
