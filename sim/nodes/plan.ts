@@ -59,13 +59,18 @@ export function drawPlan(
     .filter((version) => version >= STATE_VERSIONS.extended && version < STATE_VERSIONS.latest);
   const size = dice.pick([1, 3, 3, 3, 3, 3, 3, 4, 5, 5])!;
   const founders = new Dice(seed, "growth").chance(0.3) ? 1 : size;
+  // Each has its own generator, so that a further one changes no other choice of a seed.
+  const drawn = happenings.filter(({ name, share }) => new Dice(seed, name).chance(share)).map((
+    { name },
+  ) => name);
   return {
     founders,
     joiners: size - founders,
-    heals: dice.chance(0.75),
+    // A second store arises before a recovery only without healing.
+    heals: dice.chance(drawn.includes("recover") ? 0.4 : 0.8),
     versionMax: dice.chance(0.2) ? dice.pick(versions)! : null,
     snapshotLogBytes: Math.round(dice.logUniform(2_000, 60_000)),
-    hasBackups: dice.chance(0.35),
+    hasBackups: dice.chance(drawn.includes("old-disks") ? 0.8 : 0.3),
     latencyMs: dice.logUniform(0.1, 8),
     syncMs: dice.logUniform(0.2, 15),
     workMs: dice.logUniform(0.002, 0.2),
@@ -73,10 +78,7 @@ export function drawPlan(
     faultMs: dice.logUniform(1_000, 6_000),
     procedureMs: dice.logUniform(1_500, 5_000),
     stormMs: Math.min(stormMsMax, Math.round(dice.between(12_000, 30_000))),
-    // Each has its own generator, so that a further one changes no other choice of a seed.
-    faults: happenings.filter(({ name, share }) => new Dice(seed, name).chance(share))
-      .map(({ name }) => name)
-      .filter((name) => !without.includes(name)),
+    faults: drawn.filter((name) => !without.includes(name)),
     historyRevisions: dice.chance(0.2) ? 40 : null,
   };
 }
