@@ -2,8 +2,8 @@
 // leader before it serves from its own state. But an outdated one would let it serve an old state, so
 // a record that cannot be kept up is removed.
 //
-// The file holds two copies, which are overwritten in place. One is synced before the other is touched,
-// so a crash tears at most one. Both get each record, so that damage to one uncovers no older record.
+// The file holds two copies, which are overwritten in place. One is synced before the other is touched.
+// A power cut may leave an older record in the other, so a copy counts only if both are intact.
 
 import { concatBytes } from "@raftkv/core/bytes";
 import {
@@ -102,7 +102,7 @@ export async function readAppliedRecord(
     const bytes = await readStart(file, 2 * copyBytes);
     const copies = [bytes.subarray(0, copyBytes), bytes.subarray(copyBytes)]
       .flatMap((copy) => parseCopy(copy, identity) ?? []);
-    return copies.sort((a, b) => b.index - a.index)[0] ?? null;
+    return copies.length < 2 ? null : copies.sort((a, b) => b.index - a.index)[0]!;
   } finally {
     file.close();
   }
