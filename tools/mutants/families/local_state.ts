@@ -116,8 +116,8 @@ export const LOCAL_STATE: readonly Mutant[] = [
     row: "own 182",
     bug: "a clean stop leaves the record of up to a second before",
     file: "server/node/running_node.ts",
-    anchor: "await this.#loop.finish();",
-    replacement: "true;",
+    anchor: "await this.#loop.finish()",
+    replacement: "await this.#loop.stop().then(() => true)",
     killer: test("server/node/restart_test.ts", "after a clean stop a node serves all"),
   },
 ];
