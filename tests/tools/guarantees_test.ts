@@ -3,7 +3,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { sourceOf } from "../../tools/mutants/copy.ts";
 import { FAMILIES } from "../../tools/mutants/families.ts";
-import { GUARANTEES } from "../../tools/mutants/guarantees.ts";
+import { GUARANTEES } from "./guarantees.ts";
 
 Deno.test("the table of guarantees has each bold name and each section of the page", async () => {
   const [page = ""] = (await sourceOf("docs/guarantees.md")).split("## When to choose another");
