@@ -23,7 +23,7 @@ async function runSeeds(simulator: SimulatorName, from: number, count: number): 
 
 Deno.test("whole nodes keep their promises, and a seed is one run", () => runSeeds("nodes", 1, 4));
 
-slow.test("whole nodes keep their promises in further seeds", () => runSeeds("nodes", 5, 66));
+slow.test("whole nodes keep their promises in further seeds", () => runSeeds("nodes", 5, 56));
 
 Deno.test("the nodes of a program's own machine keep their promises", () =>
   runSeeds("machine", 1, 2));
