@@ -3,19 +3,15 @@
 //
 // `deno bench --allow-read --allow-env bench/interfaces_bench.ts`
 
-import { type CommandResult, type KvReader, KvStateMachine } from "@raftkv/core/kv";
-import { listenerHandler } from "../server/http/adapter.ts";
-import { createApp } from "../server/http/app.ts";
-import { AT_ROOT } from "../server/http/context.ts";
-import type { KvService } from "../server/service/kv_service.ts";
-import type { ClientSocket, ClientSocketHandlers } from "../server/listener/client_socket.ts";
-import { WebSocketConnections } from "../server/websocket/websocket_connections.ts";
-import { Credentials } from "../server/auth/credentials.ts";
-import { Guard } from "../server/auth/guard.ts";
-import { Monitor } from "../server/monitor/monitor.ts";
-import { ByteBudget } from "../server/flow/byte_budget.ts";
+import { type CommandResult, KvStateMachine } from "@raftkv/core/kv";
+import { loadNodeConfig } from "@raftkv/server";
 import { systemHost } from "../server/host/system_host.ts";
-import { BUDGET_BYTES_MAX } from "../server/config/memory_limits.ts";
+import { listenerHandler } from "../server/http/adapter.ts";
+import { AT_ROOT } from "../server/http/context.ts";
+import type { ClientSocket, ClientSocketHandlers } from "../server/listener/client_socket.ts";
+import { startReplicated } from "../server/node/start_node.ts";
+import { createStoreApi } from "../server/node/store_api.ts";
+import { WebSocketConnections } from "../server/websocket/websocket_connections.ts";
 
 const COMMITTED: CommandResult = {
   kind: "committed",
@@ -23,30 +19,15 @@ const COMMITTED: CommandResult = {
   succeeded: true,
   results: [{ kind: "put", createRevision: 123_456, modRevision: 1_234_567, version: 17 }],
 };
-const STATUS = { leaderId: "n1", term: 7, revision: 1_234_567 } as ReturnType<KvService["status"]>;
 
-const port = {
-  host: systemHost,
-  nodeId: "n1",
-  clusterId: "bench",
-  isStopping: false,
-  guard: new Guard(
-    new KvStateMachine(),
-    new Credentials({ secret: null }, { clock: systemHost.clock }),
-    { dateMs: Date.now },
-  ),
-  monitor: new Monitor(systemHost),
-  budget: new ByteBudget(BUDGET_BYTES_MAX, systemHost.clock),
-  events: { revision: 0, compactRevision: 0 } as KvService["events"],
-  proposeThen: (_command: unknown, _limit: unknown, settle: { resolve(_: CommandResult): void }) =>
-    settle.resolve(COMMITTED),
-  readThen: (_consistency: unknown, _limit: unknown, settle: { resolve(_: KvReader): void }) =>
-    settle.resolve({} as KvReader),
-  status: () => STATUS,
-  members: () => [],
-} as unknown as KvService;
+const machine = new KvStateMachine();
+const { service, app: hono } = await startReplicated(
+  { machine, createApi: (options) => createStoreApi({ ...options, machine }) },
+  loadNodeConfig({ flags: { data: ":memory:" }, env: {}, file: null }),
+  { host: systemHost, opensPort: false },
+);
+service.proposeThen = (_command, _options, callbacks) => callbacks.resolve(COMMITTED);
 
-const hono = createApp(port, { onInternalError: reportError });
 const app = listenerHandler({ fetch: (request) => hono.fetch(request, AT_ROOT) });
 const PUT = {
   method: "PUT",
@@ -72,7 +53,7 @@ const socket: ClientSocket = {
   pause: () => {},
   resume: () => {},
 };
-new WebSocketConnections(port, { onInternalError: reportError }).accept(socket);
+new WebSocketConnections(service, { onInternalError: reportError }).accept(socket);
 const message = (id: number) =>
   `{"id":${id},"op":"put","key":"key-00001234","value":"${"v".repeat(256)}"}`;
 const alone = message(1);

@@ -7,7 +7,7 @@ export { finishSteps, STEP_WORK, type Steps, workOfBytes } from "@raftkv/core/in
 
 /** The conditions under which steps run. */
 export interface RunOptions {
-  readonly scheduler: Scheduler;
+  readonly scheduler: Pick<Scheduler, "isSpent" | "pause">;
   /** Whether the caller has done a step's work already, so that the next step needs a slice. */
   readonly hasBegun?: boolean;
   /** The steps end when its signal aborts. Short work does not ask for the signal. */

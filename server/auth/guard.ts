@@ -27,8 +27,8 @@ export class Guard {
   readonly #credentials: GuardCredentials;
   /** The hashes of recent tokens. */
   readonly #hashes = new Map<string, string>();
-  /** The tokens by the node's log, while that has changes of them from before a restart to apply. */
-  logged: AuthReader | null = null;
+  /** The tokens and roles after the changes that a restarted node has in its log; null once they are applied. */
+  pendingAuth: AuthReader | null = null;
   /** Returns the date by which tokens expire. */
   readonly dateMs: () => number;
 
@@ -49,7 +49,7 @@ export class Guard {
 
   /** Whether the node's state would admit callers that the node has refused before its restart. */
   get isBehind(): boolean {
-    return this.logged !== null;
+    return this.pendingAuth !== null;
   }
 
   /** Whether the node's own settings require tokens. */
@@ -100,14 +100,14 @@ export class Guard {
   /** Returns the failure that a caller would get if requests needed a token. */
   checkAsIfEnforced(caller: Caller, needed: readonly Permission[]): ApiError | null {
     const { credential } = this.vouchFor(caller);
-    if (this.logged !== null && !Object.values(VOUCHED).includes(credential)) {
+    if (this.pendingAuth !== null && !Object.values(VOUCHED).includes(credential)) {
       // The log may not be committed. That will do for status and metrics, which an outage needs most.
       const isLooking = needed.length === 1 &&
         needed.every((each) =>
           each.kind === "token" || (each.kind === "right" && each.right === "metrics")
         );
-      const source = { auth: this.logged, leaseKeys: () => [] };
-      const isOpen = !this.logged.isEnabled && !this.auth.isEnabled && !this.hasRootToken;
+      const source = { auth: this.pendingAuth, leaseKeys: () => [] };
+      const isOpen = !this.pendingAuth.isEnabled && !this.auth.isEnabled && !this.hasRootToken;
       const isAllowed = isLooking &&
         (isOpen || authorize(source, needed, { credential, nowMs: this.dateMs() }) === null);
       return isAllowed ? null : new ApiError("no_leader");

@@ -20,7 +20,7 @@ export function accessMethods(
       service.readThen({ consistency: "linearizable" }, {
         timeoutMs: Math.min(timeoutMs ?? Infinity, TIMEOUT_MS_DEFAULT),
       }, { resolve, reject })
-    ).then(() => guard.logged = null);
+    ).then(() => guard.pendingAuth = null);
 
   return {
     async authenticate({ name, password }, call) {

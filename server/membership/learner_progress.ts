@@ -10,7 +10,7 @@ import type { Clock } from "../host/host.ts";
 /** Dependencies of the reporter. */
 export interface LearnerProgressOptions {
   readonly clock: Clock;
-  readonly replica: Replica<unknown>;
+  readonly replica: Pick<Replica<unknown>, "configuration" | "id" | "leaderId" | "status">;
   /** Returns the URL that the cluster has for the node, which a leader dials. */
   readonly registeredUrl: () => string;
   /** Whether the node's quota is too small for the state. */
@@ -107,7 +107,7 @@ type Wait = Extract<NodeEvent, { kind: "awaits_promotion" }>["waitsFor"];
 /** A member's role; a candidate here is a learner whose promotion is still to come or to end. */
 type Role = "none" | "learner" | "candidate" | "voter";
 
-function roleOf({ id, configuration }: Replica<unknown>): Role {
+function roleOf({ id, configuration }: LearnerProgressOptions["replica"]): Role {
   const { voters, learners, candidates } = configuration;
   if (isIncomingVoter(configuration, id)) return "candidate";
   if (voters.includes(id)) return "voter";

@@ -8,7 +8,10 @@ import type { Clock, Timer } from "../host/host.ts";
 /** Dependencies of the connections. */
 export interface PeerConnectionsOptions {
   readonly clock: Clock;
-  readonly replica: Replica<unknown>;
+  readonly replica: Pick<
+    Replica<unknown>,
+    "configuration" | "id" | "leaderId" | "members" | "peers"
+  >;
   readonly transport: Transport;
   /** The URL under which others reach the node. */
   readonly url: string;

@@ -6,19 +6,24 @@ import type { ClusterVersion } from "../service/requests/cluster_version.ts";
 import type { KvService } from "../service/kv_service.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
 
+type AuthService = Pick<KvService, "guard" | "isStopping" | "proposeThen" | "readThen" | "status">;
 type AuthTaskOptions = Pick<NodeServiceOptions<unknown>, "config" | "store" | "onEvent">;
 
-/** Holds the guard back after a restart, warns of an open node, and closes the cluster of a root token. */
+/**
+ * After a restart, makes the guard respect the token changes in the log until the node has applied them.
+ * Enables authentication if the node has a root token. Warns if other machines can reach the node without
+ * a token.
+ */
 export class AuthTasks {
-  readonly #service: KvService;
+  readonly #service: AuthService;
   readonly #version: ClusterVersion;
   readonly #options: AuthTaskOptions;
-  /** The last change of tokens in the log at the start. */
+  /** The index of the last change of tokens in the log at the start. */
   #authIndex = 0;
   #owesWarning: boolean;
   #isWaiting = false;
 
-  constructor(service: KvService, version: ClusterVersion, options: AuthTaskOptions) {
+  constructor(service: AuthService, version: ClusterVersion, options: AuthTaskOptions) {
     this.#service = service;
     this.#version = version;
     this.#options = options;
@@ -27,13 +32,13 @@ export class AuthTasks {
     const changes: AuthChange[] = [];
     for (const entry of options.store.recovered.entries) {
       if (entry.index <= appliedIndex) continue;
-      const isWhole = "payload" in entry;
-      const change = isWhole && entry.kind === "command" ? authChangeIn(entry.payload) : null;
+      const isIntact = "payload" in entry;
+      const change = isIntact && entry.kind === "command" ? authChangeIn(entry.payload) : null;
       if (change !== null) changes.push(change);
       // A damaged entry may be a change of tokens, too.
-      if (change !== null || (!isWhole && guard.auth.isUsed)) this.#authIndex = entry.index;
+      if (change !== null || (!isIntact && guard.auth.isUsed)) this.#authIndex = entry.index;
     }
-    if (this.#authIndex > 0) guard.logged = guard.auth.after(changes);
+    if (this.#authIndex > 0) guard.pendingAuth = guard.auth.after(changes);
     this.#owesWarning = !isLoopback(options.config.host);
   }
 
@@ -41,42 +46,42 @@ export class AuthTasks {
   onTurn(): void {
     const { guard, isStopping } = this.#service;
     if (guard.isBehind && this.#authIndex <= this.#service.status().appliedIndex) {
-      guard.logged = null;
+      guard.pendingAuth = null;
     }
-    const mustClose = this.#mustClose;
-    if (this.#isWaiting || isStopping || !(mustClose || this.#owesWarning)) return;
+    const mustEnable = this.#mustEnable;
+    if (this.#isWaiting || isStopping || !(mustEnable || this.#owesWarning)) return;
     if (this.#service.status().leaderId === null) return;
-    if (mustClose && this.#version.outdatedMembers().length > 0) return;
+    if (mustEnable && this.#version.outdatedMembers().length > 0) return;
     this.#isWaiting = true;
-    // Only the latest state says whether the cluster is open.
+    // Only the latest state says whether authentication is enabled.
     this.#service.readThen({ consistency: "linearizable" }, LIMIT, {
       resolve: () => this.#onCaughtUp(),
       reject: this.#onEnd,
     });
   }
 
-  get #mustClose(): boolean {
+  get #mustEnable(): boolean {
     const { guard } = this.#service;
     return guard.hasRootToken && !guard.auth.isEnabled;
   }
 
   #onCaughtUp(): void {
     const { guard } = this.#service;
-    guard.logged = null;
+    guard.pendingAuth = null;
     if (this.#owesWarning && !guard.isEnforced) {
       this.#options.onEvent({ kind: "unprotected", lacks: "tokens" });
     }
     this.#owesWarning = false;
-    if (!this.#mustClose || !this.#version.isUpgrading()) return this.#close();
-    // Closing takes the first revision of a new cluster. Before the upgrade it would get no time, and
+    if (!this.#mustEnable || !this.#version.isUpgrading()) return this.#enable();
+    // Enabling takes the first revision of a new cluster. Before the upgrade it would get no time, and
     // nobody could tell that the store was empty before it. An upgrade that takes long is not awaited.
-    const close = () => this.#close();
-    this.#version.await(STATE_VERSIONS.deadlines, LIMIT, { resolve: close, reject: close });
+    const enable = () => this.#enable();
+    this.#version.await(STATE_VERSIONS.deadlines, LIMIT, { resolve: enable, reject: enable });
   }
 
-  #close(): void {
-    if (!this.#mustClose) return this.#onEnd();
-    // Members without the setting are closed, too, by this.
+  #enable(): void {
+    if (!this.#mustEnable) return this.#onEnd();
+    // The command also makes members without a root token require tokens.
     this.#service.proposeThen(
       { kind: "auth", change: { kind: "settings", enabled: true, audit: null } },
       { ...LIMIT, caller: { ...ANONYMOUS, credential: VOUCHED.root } },

@@ -1,13 +1,13 @@
 // The service of a node that replicates another state machine than the store. It takes commands and queries
 // from its own program alone. Over HTTP it serves the routes of operators.
 
-import type { Hono } from "hono";
 import { ApiError, invariant, LIMITS } from "@raftkv/core";
 import { MachineGuard } from "../auth/machine_guard.ts";
 import { createMachineApp } from "../http/machine_app.ts";
-import type { ClientSocket } from "../listener/client_socket.ts";
+import { GrpcError, refuseCall, STATUS } from "../listener/grpc.ts";
 import type { Callbacks, CallOptions, ReadConsistency, TimeLimit } from "../service/kv_service.ts";
 import { catchingUpFailure, stateLostFailure } from "../service/requests/refusals.ts";
+import type { NodeApi } from "./node_options.ts";
 import { NodeService, type NodeServiceOptions } from "./node_service.ts";
 
 /** A node without peers sends no message, so its commands need only fit in a record of the log. */
@@ -15,7 +15,6 @@ const LONE_PAYLOAD_BYTES_MAX = LIMITS.segmentBytesMax - 1_024;
 
 /** Serves any state machine through one replica. */
 export class MachineService<Result> extends NodeService<Result> {
-  readonly app: Hono;
   readonly guard: MachineGuard;
   readonly auditLog = null;
   readonly #machine: NodeServiceOptions<Result>["machine"];
@@ -24,7 +23,6 @@ export class MachineService<Result> extends NodeService<Result> {
     super(options);
     this.#machine = options.machine;
     this.guard = new MachineGuard(options.credentials, () => this.host.clock.dateMs());
-    this.app = createMachineApp(this, options);
   }
 
   get storeId(): string | null {
@@ -78,8 +76,19 @@ export class MachineService<Result> extends NodeService<Result> {
     if (this.isStateLost) throw stateLostFailure();
     if (!this.hasState) throw catchingUpFailure();
   }
+}
 
-  acceptClient(socket: ClientSocket): void {
-    socket.close(1008, "This node has no WebSocket interface");
-  }
+/** Puts the routes of operators in front of a service. The node refuses WebSockets and gRPC. */
+export function createMachineApi<Result>(
+  service: MachineService<Result>,
+  options: Pick<NodeServiceOptions<unknown>, "onInternalError" | "origins">,
+): NodeApi<MachineService<Result>> {
+  return {
+    service,
+    app: createMachineApp(service, options),
+    acceptClient: (socket) => socket.close(1008, "This node has no WebSocket interface"),
+    serveGrpc: (stream) =>
+      refuseCall(stream, new GrpcError(STATUS.unimplemented, "This node has no gRPC API")),
+    parts: service.parts(),
+  };
 }

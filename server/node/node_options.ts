@@ -1,15 +1,20 @@
 // The parts from which a node is built.
 
 import type { Storage, Transport } from "@raftkv/core";
+import type { Hono } from "hono";
 import type { Configuration, Entry, Member, NodeId, StoredEntry } from "@raftkv/core/raft";
 import type { Replica, StateMachine } from "@raftkv/core/replica";
 import type { Credentials } from "../auth/credentials.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { Origins } from "../config/origins.ts";
 import type { Host } from "../host/host.ts";
+import type { ClientSocket } from "../listener/client_socket.ts";
+import type { GrpcHandler } from "../listener/grpc.ts";
+import type { HttpRequest } from "../listener/message.ts";
 import type { Listener } from "../listener/options.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import type { ByteBudget } from "../flow/mod.ts";
+import type { NodePart } from "./node_parts.ts";
 import type { NodeService, NodeServiceOptions } from "./node_service.ts";
 
 /** The checks of a log at the start. */
@@ -20,12 +25,24 @@ export interface LogChecks {
   readonly checkLog?: (entries: readonly StoredEntry[]) => void;
 }
 
+/** The service of a node, and the interfaces through which clients reach it. */
+export interface NodeApi<Service> {
+  readonly service: Service;
+  /** The HTTP API. */
+  readonly app: Hono;
+  /** Serves a client's WebSocket. */
+  readonly acceptClient: (socket: ClientSocket, request: HttpRequest) => void;
+  readonly serveGrpc: GrpcHandler;
+  /** The parts of the service and the interfaces, in the order in which the node calls them. */
+  readonly parts: readonly NodePart[];
+}
+
 /** The state machine that a node replicates, and its API. */
 export interface Replicated<Result, Service extends NodeService<Result>> extends LogChecks {
   /** The machine without any state; the node restores its snapshot. */
   readonly machine: StateMachine<Result>;
   /** Creates the API in front of the replica. */
-  readonly createService: (options: NodeServiceOptions<Result>) => Service;
+  readonly createApi: (options: NodeServiceOptions<Result>) => NodeApi<Service>;
 }
 
 /** The parts that the event loop of a node drives. */

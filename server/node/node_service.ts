@@ -1,7 +1,6 @@
 // The node as its API sees it, whatever state machine it replicates: calls become inputs of the replica,
 // and its replies end them.
 
-import type { Hono } from "hono";
 import { ApiError, invariant, type Storage } from "@raftkv/core";
 import { appliedVersionOf, oldestPeerProtocolFor, VERSIONS } from "@raftkv/core/internal";
 import type { Member, NodeId, NodeStatus, SnapshotMeta } from "@raftkv/core/raft";
@@ -13,9 +12,6 @@ import type {
   StateMachine,
   StateRestorer,
 } from "@raftkv/core/replica";
-import { GrpcError, type GrpcStream, refuseCall, STATUS } from "../listener/grpc.ts";
-import type { HttpRequest } from "../listener/message.ts";
-import type { ClientSocket } from "../listener/client_socket.ts";
 import type {
   Callbacks,
   CallOptions,
@@ -38,9 +34,6 @@ import {
 } from "../service/requests/refusals.ts";
 import type { AuditLog } from "../auth/audit_log.ts";
 import type { Guard } from "../auth/guard.ts";
-import type { ScheduledBackups } from "../backups/schedule.ts";
-import { hostStatusOf } from "../service/reports/host_status.ts";
-import { startBackups } from "./start_backups.ts";
 import type { Credentials } from "../auth/credentials.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { Origins } from "../config/origins.ts";
@@ -76,7 +69,7 @@ export interface NodeServiceOptions<Result> {
   readonly onEvent: (event: NodeEvent) => void;
 }
 
-/** The calls that every node answers. What it replicates decides what it serves over the network. */
+/** The calls that every node answers. A subclass adds those of its state machine. */
 export abstract class NodeService<Result> implements ClusterService {
   readonly host: Host;
   readonly budget: ByteBudget;
@@ -86,7 +79,6 @@ export abstract class NodeService<Result> implements ClusterService {
   /** The node sets it when it learns that it is no member. */
   isRemoved = false;
   readonly #options: NodeServiceOptions<Result>;
-  readonly #backups: ScheduledBackups | null;
   readonly #closed = new AbortController();
   #reportedVersion = VERSIONS.first.state;
 
@@ -96,12 +88,8 @@ export abstract class NodeService<Result> implements ClusterService {
     this.budget = options.budget;
     this.monitor = options.monitor;
     this.requests = new ReplicaRequests(options.push, options.host.clock);
-    this.monitor.hostReport = () => JSON.stringify(hostStatusOf(this));
-    this.#backups = startBackups(this, { ...options, verifier: () => this.backupVerifier() });
   }
 
-  /** The HTTP API. */
-  abstract readonly app: Hono;
   abstract readonly guard: Guard;
   abstract readonly auditLog: AuditLog | null;
   abstract readonly storeId: string | null;
@@ -113,14 +101,6 @@ export abstract class NodeService<Result> implements ClusterService {
     callbacks: Callbacks<unknown>,
   ): void;
 
-  /** Serves a client's WebSocket. */
-  abstract acceptClient(socket: ClientSocket, request: HttpRequest): void;
-
-  /** Serves a call of gRPC. */
-  serveGrpc(stream: GrpcStream): Promise<void> {
-    return refuseCall(stream, new GrpcError(STATUS.unimplemented, "This node has no gRPC API"));
-  }
-
   /** The oldest version of the peer protocol whose nodes can read the state. */
   get peerVersionMin(): number {
     return oldestPeerProtocolFor(this.clusterVersion);
@@ -130,16 +110,10 @@ export abstract class NodeService<Result> implements ClusterService {
     return appliedVersionOf(this.#options.machine);
   }
 
-  /** Waits for the files that the service writes itself. */
-  async flush(): Promise<void> {
-    await this.#backups?.stop();
-    await this.auditLog?.flush();
-  }
-
   /** Saves what the next start needs beside the log. The replica has stopped cleanly. */
   async saveAtStop(): Promise<void> {}
 
-  /** Returns the first parts of the node's list. A subclass appends its own. */
+  /** Returns the first parts of the node's list. */
   parts(): readonly NodePart[] {
     return [
       { close: () => this.#closed.abort(new ApiError("stopping")) },
@@ -285,7 +259,7 @@ export abstract class NodeService<Result> implements ClusterService {
   }
 
   /** Begins to check the state in a backup; undefined if the machine cannot. */
-  protected backupVerifier(): StateRestorer | undefined {
+  backupVerifier(): StateRestorer | undefined {
     return this.#options.machine.verifier?.();
   }
 

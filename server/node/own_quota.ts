@@ -9,6 +9,8 @@ import type { KvStateMachine } from "@raftkv/core/kv";
 import type { KvService } from "../service/kv_service.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
 
+type QuotaService = Pick<KvService, "isStopping" | "membership" | "nodeId" | "readThen" | "status">;
+
 interface OwnQuotaOptions extends Pick<NodeServiceOptions<unknown>, "config" | "store"> {
   readonly machine: KvStateMachine;
 }
@@ -17,12 +19,12 @@ interface OwnQuotaOptions extends Pick<NodeServiceOptions<unknown>, "config" | "
 export class OwnQuota {
   /** The quota that fits the node's memory, or that the operator has set. */
   readonly fittingBytes: number;
-  readonly #service: KvService;
+  readonly #service: QuotaService;
   readonly #machine: KvStateMachine;
   #bytes: number;
   #phase: "behind" | "reading" | "settled";
 
-  constructor(service: KvService, options: OwnQuotaOptions) {
+  constructor(service: QuotaService, options: OwnQuotaOptions) {
     const { quotaBytes = 0, heapQuotaBytes } = options.config;
     this.#service = service;
     this.#machine = options.machine;
@@ -65,7 +67,7 @@ const LIMIT = { timeoutMs: 5_000 };
 
 /** Returns the node's last quota in its log or snapshot. */
 function recordedBytes(
-  service: KvService,
+  service: QuotaService,
   { machine, store }: OwnQuotaOptions,
 ): number | undefined {
   const { appliedIndex } = service.status();
@@ -81,7 +83,7 @@ function recordedBytes(
  * Whether the node was a voter before this start. Its quota may not be recorded: after an early release,
  * a restore or the loss of its snapshot. A learner without a recorded quota is new, or waits for memory.
  */
-function hasVoted(service: KvService): boolean {
+function hasVoted(service: QuotaService): boolean {
   const { learners, members } = service.membership().configuration;
   const isVoter = members.some(({ id }) => id === service.nodeId && !learners.includes(id));
   return isVoter && service.status().lastIndex > 0;

@@ -145,7 +145,7 @@ export class ProgramService extends MachineService<Result> {
     }
   }
 
-  protected override backupVerifier(): StateRestorer {
+  override backupVerifier(): StateRestorer {
     return this.#machine.backupVerifier();
   }
 

@@ -3,24 +3,28 @@
 import type { StateMachine, StateRestorer } from "@raftkv/core/replica";
 import { type BackedUpMachine, TRUSTING } from "../backups/directory.ts";
 import type { DataNeeds } from "../backups/room.ts";
-import { ScheduledBackups } from "../backups/schedule.ts";
+import { ScheduledBackups, type ScheduledBackupsOptions } from "../backups/schedule.ts";
 import { diskBoundBytesOf } from "../service/reports/host_status.ts";
 import type { ClusterService } from "../service/kv_service.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 
+type BackedUpService =
+  & ScheduledBackupsOptions["service"]
+  & Pick<ClusterService, "host" | "isShortOfRoom" | "memory" | "monitor" | "stateBytes" | "storeId">
+  & { backupVerifier(): StateRestorer | undefined };
+
 /** The parts of a node that its backups need, besides its service. */
 export interface BackupSources {
   readonly config: NodeConfig;
   readonly machine: Pick<StateMachine<unknown>, "revision">;
-  readonly verifier: () => StateRestorer | undefined;
   readonly onEvent: (event: NodeEvent) => void;
 }
 
 /** Starts the schedule; null if the node writes no backups. */
 export function startBackups(
-  service: ClusterService,
-  { config, machine, verifier, onEvent }: BackupSources,
+  service: BackedUpService,
+  { config, machine, onEvent }: BackupSources,
 ): ScheduledBackups | null {
   if (config.backups === undefined) return null;
   const { host, monitor } = service;
@@ -37,7 +41,7 @@ export function startBackups(
     get storeId() {
       return service.storeId;
     },
-    verifier: () => verifier() ?? TRUSTING,
+    verifier: () => service.backupVerifier() ?? TRUSTING,
   };
   const backups = new ScheduledBackups({
     ...config.backups,

@@ -7,7 +7,7 @@ import type { Host } from "../host/host.ts";
 import { systemHost } from "../host/system_host.ts";
 import type { MachineResult } from "../machine/definition.ts";
 import { type AnyProgramMachine, ProgramMachine } from "../machine/program_machine.ts";
-import { MachineService } from "./machine_service.ts";
+import { createMachineApi, MachineService } from "./machine_service.ts";
 import type { Replicated } from "./node_options.ts";
 import { ProgramService } from "./program_service.ts";
 import type { RunningNode } from "./running_node.ts";
@@ -89,7 +89,7 @@ export async function startMachineOn<Result>(
       unknown,
       MachineService<unknown>
     > as typeof replicated
-    : { machine, createService: (given) => new MachineService(given) };
+    : { machine, createApi: (given) => createMachineApi(new MachineService(given), given) };
   const node = await startReplicated(replicated, config, options);
   const { service } = node;
   return {
@@ -103,12 +103,12 @@ export async function startMachineOn<Result>(
 
 function replicatedProgram(
   machine: AnyProgramMachine,
-): Replicated<MachineResult<unknown>, ProgramService> {
+): Replicated<MachineResult<unknown>, MachineService<MachineResult<unknown>>> {
   machine.isReadByOlderReleases = true;
   return {
     machine,
     isForeign: (command) => command.payload.length > 0 && !isOfProgram(command),
     checkLog: (entries) => machine.checkVersionsOf(entries),
-    createService: (given) => new ProgramService({ ...given, machine }),
+    createApi: (given) => createMachineApi(new ProgramService({ ...given, machine }), given),
   };
 }

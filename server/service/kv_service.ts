@@ -17,7 +17,7 @@ import type { Guard } from "../auth/guard.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 import type { HostJson, MemoryJson } from "@raftkv/core/api";
 import type { ByteBudget, Pipeline } from "../flow/mod.ts";
-import type { MachineFeed } from "./watches/revision_feed.ts";
+import type { RevisionFeed } from "./watches/revision_feed.ts";
 import type { Host } from "../host/host.ts";
 
 /** The consistency that a read asks for. */
@@ -57,9 +57,6 @@ export interface Callbacks<Result> {
   /** Takes the error: an `ApiError`, or an unexpected exception. */
   readonly reject: (thrown: unknown) => void;
 }
-
-/** The revisions that a node has applied. */
-export type RevisionFeed = Omit<MachineFeed, "onTurn" | "stop">;
 
 /** The whole store at one revision. */
 export interface StoreView extends StateSnapshot {

@@ -5,8 +5,8 @@
 import type { Caller } from "@raftkv/core/kv";
 import type { Timer } from "../host/host.ts";
 import { bookmarkJson, endJson, eventsMessage, type Watch } from "../operations/watch_message.ts";
-import type { KvService } from "../service/kv_service.ts";
 import {
+  type WatchedNode,
   type WatchFormat,
   type WatchNotice,
   WatchSession,
@@ -35,7 +35,7 @@ interface Group extends RangeWatch {
 
 /** The watches of one connection. */
 export class ConnectionWatches {
-  readonly #service: KvService;
+  readonly #service: WatchedNode;
   readonly #outgoing: WatchSink;
   readonly #session: WatchSession<string, Group>;
   readonly #watches = new Map<number, SocketWatch>();
@@ -50,7 +50,7 @@ export class ConnectionWatches {
   readonly #starting = new Set<number>();
   #bookmarks: { readonly timer: Timer; readonly atMs: number } | null = null;
 
-  constructor(service: KvService, caller: Caller, outgoing: WatchSink) {
+  constructor(service: WatchedNode, caller: Caller, outgoing: WatchSink) {
     this.#service = service;
     this.#outgoing = outgoing;
     this.#session = new WatchSession(service, caller, FORMAT);

@@ -5,6 +5,8 @@ import type { ClientSocket } from "../listener/client_socket.ts";
 import type { WebSocketLimits } from "./limits.ts";
 import type { Host, Timer } from "../host/host.ts";
 
+type SendingSocket = Pick<ClientSocket, "bufferedBytes" | "send">;
+
 /** The limits of the client, and callbacks about its speed. */
 export interface OutgoingOptions {
   readonly host: Pick<Host, "clock" | "scheduler">;
@@ -19,7 +21,7 @@ export interface OutgoingOptions {
 
 /** The messages for one client. */
 export class Outgoing {
-  readonly #socket: ClientSocket;
+  readonly #socket: SendingSocket;
   readonly #options: OutgoingOptions;
   #messages: string[] = [];
   #collectedBytes = 0;
@@ -34,7 +36,7 @@ export class Outgoing {
   #isAwaited = false;
   #drained: PromiseWithResolvers<void> | null = null;
 
-  constructor(socket: ClientSocket, options: OutgoingOptions) {
+  constructor(socket: SendingSocket, options: OutgoingOptions) {
     this.#socket = socket;
     this.#options = options;
   }

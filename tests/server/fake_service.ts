@@ -20,7 +20,7 @@ import {
   type Term,
 } from "@raftkv/core/raft";
 import type { MemberStatus } from "@raftkv/core/replica";
-import { MachineFeed } from "../../server/service/watches/revision_feed.ts";
+import { RevisionFeed } from "../../server/service/watches/revision_feed.ts";
 import type {
   Callbacks,
   CallOptions,
@@ -70,7 +70,7 @@ export class FakeService implements KvService {
   /** Told of the next reads and writes. */
   served: ResponseInfo = {};
   readonly #machine = new KvStateMachine();
-  readonly events = new MachineFeed(this.#machine, systemHost);
+  readonly events = new RevisionFeed(this.#machine, systemHost);
   readonly guard = new Guard(
     this.#machine,
     new Credentials({ secret: null }, { clock: systemHost.clock }),

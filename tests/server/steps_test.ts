@@ -1,14 +1,13 @@
 // The driver of long work: what it runs at once, where it pauses, and which reads wait for a place.
 
 import { assertEquals, assertRejects } from "@std/assert";
-import type { Scheduler } from "../../server/scheduler.ts";
 import { LARGE_WORK, runSteps, STEP_WORK, type Steps } from "../../server/steps.ts";
 
 /** Returns a scheduler whose budget is always spent, and steps. Both write to one trace. */
 function traced(works: readonly number[]) {
   const trace: string[] = [];
   const pause = () => Promise.resolve(void trace.push("pause"));
-  const scheduler = { isSpent: true, pause } as unknown as Scheduler;
+  const scheduler = { isSpent: true, pause };
   function* run(): Steps<string> {
     for (const work of works) {
       trace.push("step");

@@ -6,7 +6,7 @@ import { ApiError } from "@raftkv/core/api";
 import { type CommandResult, KvStateMachine } from "@raftkv/core/kv";
 import type { Reply, RequestId } from "@raftkv/core/replica";
 import type { Cluster } from "@raftkv/sim";
-import { MachineFeed } from "../../server/service/watches/revision_feed.ts";
+import { RevisionFeed } from "../../server/service/watches/revision_feed.ts";
 import { ConsistentReads } from "../../server/service/requests/consistent_reads.ts";
 import { systemHost } from "../../server/host/system_host.ts";
 import { hostWithClock } from "./host.ts";
@@ -32,7 +32,7 @@ export class SimulatedReads {
     if (known !== undefined) return known;
     const reads = new ConsistentReads({
       reader: machine,
-      events: new MachineFeed(machine, systemHost),
+      events: new RevisionFeed(machine, systemHost),
       isStopping: () => false,
       isStateLost: () => node.disk.isStateLost,
       hasState: () => node.replica?.hasState === true,

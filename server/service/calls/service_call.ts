@@ -111,6 +111,9 @@ export interface PendingCall<Result> extends Callbacks<Result> {
   readonly client?: Pipeline | undefined;
 }
 
+/** The parts of a node that check a token. */
+type TokenChecker = Pick<ClusterService, "guard" | "readThen">;
+
 /** The result of a command that was not refused. */
 export type Accepted = Exclude<CommandResult, Refused>;
 
@@ -138,7 +141,7 @@ export function start<Result>(
  * Calls back if the caller has a valid token or needs none. An interface asks this before it reads a large
  * request, whose call it does not know yet.
  */
-export function requireTokenThen(service: ClusterService, pending: PendingCall<void>): void {
+export function requireTokenThen(service: TokenChecker, pending: PendingCall<void>): void {
   const denial = service.guard.check(pending.caller, ANY_TOKEN);
   if (denial === null) return pending.resolve();
   confirmPermissions(service, { needs: ANY_TOKEN, denial, timeoutMs: TIMEOUT_MS_DEFAULT }, pending);
@@ -149,7 +152,7 @@ export function requireTokenThen(service: ClusterService, pending: PendingCall<v
  *
  * @throws {ApiError} if it lacks one, or the node cannot tell
  */
-export function requireToken(service: ClusterService, caller: Caller): Promise<void> {
+export function requireToken(service: TokenChecker, caller: Caller): Promise<void> {
   return new Promise((resolve, reject) => requireTokenThen(service, { caller, resolve, reject }));
 }
 
@@ -168,7 +171,7 @@ interface Confirmation {
 
 /** Checks again after a linearizable read: the node may not have applied the latest tokens and roles. */
 function confirmPermissions(
-  service: ClusterService,
+  service: TokenChecker,
   { needs, denial, timeoutMs }: Confirmation,
   pending: PendingCall<void>,
 ): void {
@@ -177,7 +180,7 @@ function confirmPermissions(
   if (denial !== null && caller.credential === "" && !guard.isBehind) return pending.reject(denial);
   service.readThen({ consistency: "linearizable" }, { timeoutMs, client }, {
     resolve: () => {
-      guard.logged = null;
+      guard.pendingAuth = null;
       const latest = guard.check(caller, needs);
       if (latest === null) pending.resolve();
       else pending.reject(latest);

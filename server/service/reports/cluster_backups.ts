@@ -4,7 +4,9 @@ import type { BackupsJson } from "@raftkv/core/api";
 import type { ClusterService } from "../kv_service.ts";
 
 /** Returns the scheduled backups of the cluster; null if no connected member writes any. */
-export function clusterBackups({ nodeId, monitor, reports }: ClusterService): BackupsJson | null {
+export function clusterBackups(
+  { nodeId, monitor, reports }: Pick<ClusterService, "monitor" | "nodeId" | "reports">,
+): BackupsJson | null {
   const members = [
     { nodeId, backups: monitor.backups?.() },
     ...Array.from(reports, ([nodeId, { backups }]) => ({ nodeId, backups })),

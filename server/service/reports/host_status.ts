@@ -6,9 +6,14 @@ import type { NodeId } from "@raftkv/core/raft";
 import type { NodeGauges } from "../../monitor/monitor.ts";
 import type { ClusterService } from "../kv_service.ts";
 
+type HostSource = Pick<
+  ClusterService,
+  "guard" | "host" | "isShortOfRoom" | "monitor" | "stateBytes" | "unsavedState"
+>;
+
 /** Returns the status of the node's machine, without waiting for its disk; null without gauges. */
 export function hostStatusOf(
-  { host, monitor, guard, isShortOfRoom, stateBytes, unsavedState }: ClusterService,
+  { host, monitor, guard, isShortOfRoom, stateBytes, unsavedState }: HostSource,
 ): HostJson | null {
   const node = monitor.node?.();
   if (node === undefined) return null;
@@ -39,7 +44,10 @@ export function hostStatusOf(
 }
 
 /** Returns the last status of a member's machine; null if it has reported none. */
-export function hostStatusOfMember(service: ClusterService, id: NodeId): HostJson | null {
+export function hostStatusOfMember(
+  service: HostSource & Pick<ClusterService, "nodeId" | "reports">,
+  id: NodeId,
+): HostJson | null {
   if (id === service.nodeId) return hostStatusOf(service);
   return JSON.parse(service.reports.get(id)?.host ?? "null");
 }

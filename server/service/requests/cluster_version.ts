@@ -3,14 +3,16 @@
 import { ApiError, FAILURES } from "@raftkv/core";
 import { type KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
 import type { NodeId } from "@raftkv/core/raft";
+import type { Replica } from "@raftkv/core/replica";
 import { VERSION_EXTENDED, VERSION_REPORTS } from "@raftkv/transport";
 import type { Host } from "../../host/host.ts";
-import type { Callbacks, KvService, TimeLimit } from "../kv_service.ts";
+import type { Callbacks, TimeLimit } from "../kv_service.ts";
 
 /** The parts of a node that know versions. */
 export interface ClusterVersionOptions {
   readonly host: Host;
-  readonly machine: KvStateMachine;
+  readonly machine: Pick<KvStateMachine, "isExtended" | "version">;
+  readonly replica: Pick<Replica<unknown>, "id" | "leaderId" | "members" | "reports">;
   /** Returns the protocol version of the link to a peer; 0 if it is not open. */
   readonly protocolVersionWith: (peer: NodeId) => number;
 }
@@ -27,24 +29,19 @@ const WAITING_MAX = 256;
 
 /** The version of the cluster, as one node sees it. */
 export class ClusterVersion {
-  readonly #service: Pick<KvService, "nodeId" | "members" | "reports" | "status">;
   readonly #options: ClusterVersionOptions;
   readonly #waiting = new Set<Waiting>();
 
-  constructor(
-    service: Pick<KvService, "nodeId" | "members" | "reports" | "status">,
-    options: ClusterVersionOptions,
-  ) {
-    this.#service = service;
+  constructor(options: ClusterVersionOptions) {
     this.#options = options;
   }
 
   /** Returns the members that have not said that they read version 2: they are away, or run an older release. */
   readonly outdatedMembers = (): readonly string[] => {
-    const { machine, protocolVersionWith } = this.#options;
+    const { machine, replica, protocolVersionWith } = this.#options;
     if (machine.isExtended) return [];
-    return this.#service.members().map(({ id }) => id).filter((id) =>
-      id !== this.#service.nodeId && protocolVersionWith(id) < VERSION_EXTENDED
+    return replica.members.map(({ id }) => id).filter((id) =>
+      id !== replica.id && protocolVersionWith(id) < VERSION_EXTENDED
     );
   };
 
@@ -56,13 +53,12 @@ export class ClusterVersion {
 
   /** Whether the cluster lacks the version of deadlines, although no member stands in its way. */
   readonly isUpgrading = (): boolean => {
-    const { machine, protocolVersionWith } = this.#options;
-    const { nodeId, reports } = this.#service;
+    const { machine, replica, protocolVersionWith } = this.#options;
     const { deadlines } = STATE_VERSIONS;
     return machine.version < deadlines &&
-      this.#service.members().every(({ id }) =>
-        (id === nodeId || protocolVersionWith(id) >= VERSION_REPORTS) &&
-        (reports.get(id)?.stateVersion ?? deadlines) >= deadlines
+      replica.members.every(({ id }) =>
+        (id === replica.id || protocolVersionWith(id) >= VERSION_REPORTS) &&
+        (replica.reports.get(id)?.stateVersion ?? deadlines) >= deadlines
       );
   };
 
@@ -101,9 +97,10 @@ export class ClusterVersion {
   }
 
   #failureBefore(version: number): ApiError {
-    const outdated = this.#service.members().map(({ id }) => id)
-      .filter((id) => (this.#service.reports.get(id)?.stateVersion ?? 0) < version);
-    const hasLeader = this.#service.status().leaderId !== null;
+    const { replica } = this.#options;
+    const outdated = replica.members.map(({ id }) => id)
+      .filter((id) => (replica.reports.get(id)?.stateVersion ?? 0) < version);
+    const hasLeader = replica.leaderId !== null;
     return hasLeader && outdated.length > 0
       ? membersOutdatedError(outdated)
       : new ApiError("no_leader");

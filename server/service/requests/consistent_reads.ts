@@ -4,22 +4,17 @@
 import { ApiError } from "@raftkv/core/api";
 import type { KvReader } from "@raftkv/core/kv";
 import type { ReadMode, ReadTimings } from "@raftkv/core/replica";
-import type {
-  Callbacks,
-  CallOptions,
-  ReadConsistency,
-  RevisionFeed,
-  TimeLimit,
-} from "../kv_service.ts";
+import type { Callbacks, CallOptions, ReadConsistency, TimeLimit } from "../kv_service.ts";
 import { stateLostFailure } from "./refusals.ts";
 import { readSpans, type ResponseInfo } from "../response_info.ts";
+import type { RevisionFeed } from "../watches/revision_feed.ts";
 import { Pacer } from "../../flow/mod.ts";
 import type { Host } from "../../host/host.ts";
 
 /** Dependencies of the reads of a node. */
 export interface ReadingNode {
   readonly reader: KvReader;
-  readonly events: RevisionFeed;
+  readonly events: Pick<RevisionFeed, "reached">;
   readonly isStopping: () => boolean;
   /** Returns whether the reader is empty because the node lost its state to damage. */
   readonly isStateLost: () => boolean;

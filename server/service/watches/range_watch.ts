@@ -5,10 +5,18 @@
 import type { ApiError } from "@raftkv/core/api";
 import type { Caller, Key, KvEvent } from "@raftkv/core/kv";
 import { runSteps, STEP_WORK, type Steps, workOfBytes } from "../../steps.ts";
-import type { KvService } from "../kv_service.ts";
+import type { Guard } from "../../auth/guard.ts";
+import type { Host } from "../../host/host.ts";
 import { countBefore } from "./range_index.ts";
-import type { RangeWatch } from "./revision_feed.ts";
+import type { RangeWatch, RevisionFeed } from "./revision_feed.ts";
 import { WatchQueue } from "./watch_queue.ts";
+
+/** The parts of a node that its watches use. */
+export interface WatchedNode {
+  readonly events: RevisionFeed;
+  readonly guard: Guard;
+  readonly host: Host;
+}
 
 /** The form in which an interface sends events. */
 export interface WatchFormat<Message> {
@@ -50,7 +58,7 @@ interface Changes {
 export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
   /** The watches by their ids. */
   readonly watches = new Map<RangeWatch["id"], Watch>();
-  readonly #node: KvService;
+  readonly #node: WatchedNode;
   #caller: Caller;
   readonly #format: WatchFormat<Message>;
   /** The watches that are not asleep. */
@@ -62,7 +70,7 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
   #wake: (() => void) | null = null;
   #isInterrupted = false;
 
-  constructor(node: KvService, caller: Caller, format: WatchFormat<Message>) {
+  constructor(node: WatchedNode, caller: Caller, format: WatchFormat<Message>) {
     this.#node = node;
     this.#caller = caller;
     this.#format = format;

@@ -22,7 +22,7 @@ export interface RangeWatch extends WatchScope, Pick<EventQuery, "previous"> {
 }
 
 /** The revisions that one state machine has applied. */
-export class MachineFeed {
+export class RevisionFeed {
   readonly history: EventHistory;
   /** The pass over the history that watches share. */
   readonly changes: ChangeIndex;

@@ -13,16 +13,17 @@ import { ANONYMOUS, type AtomicWriteCommand, type Key, KvStateMachine } from "@r
 import { ATOMIC_WRITE, MUTATION_TYPE } from "@raftkv/core/kv-connect";
 import fc from "fast-check";
 import { deserialize, serialize } from "node:v8";
+import { Semaphore } from "../../../server/flow/mod.ts";
 import { AtomicWrites } from "../../../server/kv_connect/atomic_writes.ts";
 import type { DatabaseCall, DatabaseNode } from "../../../server/kv_connect/call.ts";
 import { Database } from "../../../server/kv_connect/database.ts";
 import { v8OfLargeJson } from "../../../server/kv_connect/v8_of_json.ts";
 import { commandOf } from "../../../server/kv_connect/write_command.ts";
+import { FakeService } from "../fake_service.ts";
 import { Site } from "../../../tools/harness/site.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { spendBudget } from "../../support/spent_budget.ts";
 import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
-import { systemHost } from "../../../server/host/system_host.ts";
 
 function finish<Result>(steps: Steps<Result>): { result: Result; count: number } {
   for (let count = 0;; count++) {
@@ -126,23 +127,18 @@ Deno.test("a read that pauses shows one revision", async () => {
 /** The writes of a node whose proposals end when the test says so. */
 function heldWrites(changes: Partial<DatabaseNode> = {}) {
   const proposals: (() => void)[] = [];
-  type Callbacks = { resolve(result?: object): void };
-  const committed = { kind: "committed", succeeded: true, revision: 2, results: [] };
-  const service = {
-    host: systemHost,
-    guard: { isEnforced: false },
-    status: () => ({ leaderId: "n1" }),
-    readThen: (_: unknown, __: unknown, { resolve }: Callbacks) => resolve(),
-    proposeThen: (_: unknown, __: unknown, { resolve }: Callbacks) =>
-      proposals.push(() => resolve(committed)),
-  };
-  const node = {
+  const service = new FakeService();
+  service.proposeThen = (_command, _options, { resolve }) =>
+    proposals.push(() => resolve({ kind: "committed", succeeded: true, revision: 2, results: [] }));
+  const node: DatabaseNode = {
     service,
     machine: new KvStateMachine(),
     outdatedFailure: () => null,
     isUpgrading: () => false,
+    largeReads: new Semaphore(1),
+    onInternalError: reportError,
     ...changes,
-  } as unknown as DatabaseNode;
+  };
   const writes = new AtomicWrites(node);
   const write = (sizeBytes: number, timeoutMs = 60_000) => {
     const value = { encoding: "bytes", value: new Uint8Array(sizeBytes) } as const;

@@ -4,8 +4,7 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { copy } from "@std/fs/copy";
 import { ApiError, type MembersAnswer } from "@raftkv/core/api";
-import { configurationOf, type NodeId } from "@raftkv/core/raft";
-import type { Replica } from "@raftkv/core/replica";
+import { configurationOf, type LogIndex, type Member, type NodeId } from "@raftkv/core/raft";
 import {
   ConfigError,
   loadNodeConfig,
@@ -203,16 +202,25 @@ Deno.test("an outdated list does not undo a later change of an operator", async 
   assertEquals(nodes.events.filter(({ kind }) => kind === "internal_error"), []);
 });
 
+function replicaOfN1(members: readonly Member[], leaderId: string) {
+  return {
+    id: "n1" as NodeId,
+    leaderId: leaderId as NodeId,
+    configuration: configurationOf(members),
+    configurationIndex: 1 as LogIndex,
+    isConfigurationCommitted: true,
+  };
+}
+
 Deno.test("a move that meets no leader, or has taken effect already, is no error", async () => {
   const failures = ["no_leader", "nothing_to_change", "already_member"] as const;
   const reported = Promise.withResolvers<unknown>();
   const stop = new AbortController();
-  const configuration = configurationOf([{ id: "n1" as NodeId, url: "http://old" }]);
-  const replica = { id: "n1", leaderId: "n1", isConfigurationCommitted: true, configuration };
+  const replica = replicaOfN1([{ id: "n1" as NodeId, url: "http://old" }], "n1");
   let attempts = 0;
   new AdvertisedUrlUpdater({
     clock: systemHost.clock,
-    replica: replica as unknown as Replica<unknown>,
+    replica,
     url: "http://new",
     isAdvertised: true,
     signal: stop.signal,
@@ -250,11 +258,11 @@ Deno.test("a member takes the address of one that is down, which returns at a th
 /** Returns the requests of n1 for the URL of n2, which takes that URL back after the first. */
 async function contestedMoves({ isOwn }: { readonly isOwn: boolean }): Promise<readonly string[]> {
   const members = IDS.map((id) => ({ id: id as NodeId, url: `http://${id}` }));
-  const replica = { id: "n1", leaderId: "n3", isConfigurationCommitted: true };
+  const replica = replicaOfN1(members, "n3");
   const requests: string[] = [];
   const updater = new AdvertisedUrlUpdater({
     clock: systemHost.clock,
-    replica: replica as unknown as Replica<unknown>,
+    replica,
     url: "http://n2",
     isAdvertised: true,
     signal: new AbortController().signal,

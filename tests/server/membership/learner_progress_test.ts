@@ -1,23 +1,23 @@
 // The report that a new member has become a voter.
 
-import { assertEquals } from "@std/assert";
-import type { Replica } from "@raftkv/core/replica";
+import { assertEquals, fail } from "@std/assert";
+import { configurationOf, type NodeId } from "@raftkv/core/raft";
 import { LearnerProgressReporter } from "../../../server/membership/learner_progress.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
-const NONE: readonly string[] = [];
-const STRANGER = { voters: ["n1"], votersOutgoing: NONE, learners: NONE, candidates: [] };
-const LEARNER = { ...STRANGER, learners: ["n2"] };
-const VOTER = { ...STRANGER, voters: ["n1", "n2"] };
-const JOINT = { ...VOTER, votersOutgoing: ["n1"] };
+const [N1, N2, N3] = ["n1", "n2", "n3"] as [NodeId, NodeId, NodeId];
+const STRANGER = configurationOf([{ id: N1, url: "http://n1" }]);
+const LEARNER = { ...STRANGER, learners: [N2] };
+const VOTER = { ...STRANGER, voters: [N1, N2] };
+const JOINT = { ...VOTER, votersOutgoing: [N1] };
 
 /** Returns what n2 reports when it sees these configurations, the first at its start. */
 function reportsOf(configurations: readonly typeof STRANGER[]): string[] {
   const kinds: string[] = [];
-  const replica = { id: "n2", configuration: STRANGER };
+  const replica = { id: N2, leaderId: N1, configuration: STRANGER, status: () => fail() };
   const reporter = new LearnerProgressReporter({
     clock: systemHost.clock,
-    replica: replica as unknown as Replica<unknown>,
+    replica,
     registeredUrl: () => "http://n2",
     lacksMemory: () => false,
     statuses: () => Promise.resolve([]),
@@ -42,5 +42,5 @@ Deno.test("a new member reports its vote only once the old voters are no longer 
   assertEquals(reportsOf([LEARNER, JOINT]), []);
   assertEquals(reportsOf([LEARNER, JOINT, VOTER]), ["votes"]);
   assertEquals(reportsOf([JOINT, VOTER]), ["votes"]);
-  assertEquals(reportsOf([VOTER, { ...VOTER, votersOutgoing: ["n1", "n2", "n3"] }, VOTER]), []);
+  assertEquals(reportsOf([VOTER, { ...VOTER, votersOutgoing: [N1, N2, N3] }, VOTER]), []);
 });

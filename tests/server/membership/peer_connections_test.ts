@@ -3,7 +3,6 @@
 import { assertEquals } from "@std/assert";
 import type { Transport } from "@raftkv/core";
 import { type Configuration, configurationOf, type Member, type NodeId } from "@raftkv/core/raft";
-import type { Replica } from "@raftkv/core/replica";
 import { PeerConnections } from "../../../server/membership/peer_connections.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
@@ -35,7 +34,7 @@ function setUp(ids: readonly string[], known: readonly string[], removed: readon
   const stop = new AbortController();
   const connections = new PeerConnections({
     clock: systemHost.clock,
-    replica: log as unknown as Replica<unknown>,
+    replica: log,
     transport,
     url: "http://n3.test",
     listed: [],

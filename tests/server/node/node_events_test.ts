@@ -4,7 +4,6 @@ import { positionOf } from "../../../storage/testing/fixtures.ts";
 import {
   explainRefusal,
   type NodeEvent,
-  type ObservedState,
   ReplicaObserver,
 } from "../../../server/monitor/node_events.ts";
 
@@ -15,10 +14,10 @@ const LOST = [positionOf(2, 1), positionOf(3, 1)];
 function eventsOf(changes: readonly object[]): readonly NodeEvent[][] {
   let events: NodeEvent[] = [];
   const observer = new ReplicaObserver((event) => void events.push(event));
-  const state = { leaderId: null, term: 0, damage: INTACT, isShortOfRoom: false };
+  const state = { leaderId: null, term: 0 as Term, damage: INTACT, isShortOfRoom: false };
   return changes.map((change) => {
     events = [];
-    observer.onTurn(Object.assign(state, change) as unknown as ObservedState);
+    observer.onTurn(Object.assign(state, change));
     return events;
   });
 }

@@ -1,8 +1,8 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { type CommandResult, KvStateMachine } from "@raftkv/core/kv";
+import { KvStateMachine } from "@raftkv/core/kv";
 import { loadNodeConfig } from "@raftkv/server";
 import { systemHost } from "../../../server/host/system_host.ts";
-import { KvNodeService } from "../../../server/node/kv_node_service.ts";
+import { createStoreApi } from "../../../server/node/store_api.ts";
 import { NodeParts } from "../../../server/node/node_parts.ts";
 import { startReplicated } from "../../../server/node/start_node.ts";
 import { until } from "../../../tools/harness/until.ts";
@@ -35,8 +35,8 @@ Deno.test("a part drains while an earlier one still has work", () => {
 Deno.test("a node that fails answers the requests of a socket before it closes that", async () => {
   const machine = new KvStateMachine();
   const flags = { listen: "127.0.0.1:0", data: ":memory:" };
-  const node = await startReplicated<CommandResult, KvNodeService>(
-    { machine, createService: (given) => new KvNodeService({ ...given, machine }) },
+  const node = await startReplicated(
+    { machine, createApi: (given) => createStoreApi({ ...given, machine }) },
     loadNodeConfig({ flags, env: {}, file: null }),
     { host: systemHost },
   );

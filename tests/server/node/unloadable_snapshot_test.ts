@@ -1,7 +1,7 @@
 // Snapshots whose digest matches and whose state does not load, as a faulty writer would leave them.
 
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { type CommandResult, KvStateMachine } from "@raftkv/core/kv";
+import { KvStateMachine } from "@raftkv/core/kv";
 import { defineStateMachine } from "@raftkv/embed";
 import { loadNodeConfig, type NodeEvent, type RunningNode, startMachine } from "@raftkv/server";
 import {
@@ -10,7 +10,7 @@ import {
   readIdentity,
   UnsupportedFormatError,
 } from "@raftkv/storage";
-import { KvNodeService } from "../../../server/node/kv_node_service.ts";
+import { createStoreApi } from "../../../server/node/store_api.ts";
 import { startReplicated } from "../../../server/node/start_node.ts";
 import { Site } from "../../../tools/harness/site.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
@@ -138,8 +138,8 @@ function configOf(site: Site) {
 }
 
 function startWith(site: Site, machine: KvStateMachine): Promise<RunningNode> {
-  return startReplicated<CommandResult, KvNodeService>(
-    { machine, createService: (given) => new KvNodeService({ ...given, machine }) },
+  return startReplicated(
+    { machine, createApi: (given) => createStoreApi({ ...given, machine }) },
     configOf(site),
     { host: systemHost, onEvent: (event) => site.events.push(event) },
   );

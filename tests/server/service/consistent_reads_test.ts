@@ -3,7 +3,7 @@ import { ApiError } from "@raftkv/core/api";
 import { type KvReader, KvStateMachine } from "@raftkv/core/kv";
 import type { ReadProof } from "@raftkv/core/raft";
 import type { ReadMode, ReadTimings } from "@raftkv/core/replica";
-import { MachineFeed } from "../../../server/service/watches/revision_feed.ts";
+import { RevisionFeed } from "../../../server/service/watches/revision_feed.ts";
 import { ConsistentReads } from "../../../server/service/requests/consistent_reads.ts";
 import type {
   Callbacks,
@@ -27,7 +27,7 @@ class Desk {
   readonly asked: { readonly mode: ReadMode; readonly settle: Callbacks<ReadTimings> }[] = [];
   readonly #machine = new KvStateMachine();
   readonly #log = new Log();
-  readonly #feed = new MachineFeed(this.#machine, systemHost);
+  readonly #feed = new RevisionFeed(this.#machine, systemHost);
   readonly #reads = new ConsistentReads({
     reader: this.#machine,
     events: this.#feed,

@@ -17,7 +17,7 @@ Deno.test("who is told that a client is behind is told when it no longer is, wit
   const socket = new IdleSocket();
   const told: string[] = [];
   const drained = Promise.withResolvers<void>();
-  const outgoing = new Outgoing(socket as unknown as ClientSocket, {
+  const outgoing = new Outgoing(socket, {
     host: systemHost,
     limits: WEBSOCKET_LIMITS,
     onCongested: () => void told.push("congested"),

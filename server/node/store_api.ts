@@ -1,0 +1,152 @@
+// Builds the API of a node that replicates the key-value store. The service comes first and is complete
+// before any other part gets it. The four interfaces and the node's own tasks are its callers.
+
+import {
+  isLeaderCommand,
+  type KvStateMachine,
+  type RequestKey,
+  requestKeyOf,
+} from "@raftkv/core/kv";
+import { Dispatcher } from "../etcd/protocol/dispatcher.ts";
+import { loadGrpc } from "../etcd/protocol/load_grpc.ts";
+import { createEtcdService } from "../etcd/service.ts";
+import { Semaphore } from "../flow/mod.ts";
+import { createApp } from "../http/app.ts";
+import { callerOf } from "../http/middleware.ts";
+import { AtomicWrites } from "../kv_connect/atomic_writes.ts";
+import type { GrpcHandler } from "../listener/grpc.ts";
+import { MemoryObserver } from "../monitor/memory_level.ts";
+import type { NodeEvent } from "../monitor/node_events.ts";
+import type { KvService } from "../service/kv_service.ts";
+import { LARGE_READS_MAX } from "../steps.ts";
+import { WebSocketConnections } from "../websocket/websocket_connections.ts";
+import { AuthTasks } from "./auth_tasks.ts";
+import { KvNodeService, type KvNodeServiceOptions } from "./kv_node_service.ts";
+import type { NodeApi } from "./node_options.ts";
+import type { NodePart } from "./node_parts.ts";
+import { OwnQuota } from "./own_quota.ts";
+
+/** Creates the service of a store, and HTTP, WebSockets, Deno KV and etcd's API in front of it. */
+export function createStoreApi(options: KvNodeServiceOptions): NodeApi<KvNodeService> {
+  const { config, machine, monitor, replica, onEvent } = options;
+  const service = new KvNodeService(options);
+  const { version, writeQueue, events } = service;
+  const authTasks = new AuthTasks(service, version, options);
+  const quota = new OwnQuota(service, options);
+  const { app, sockets, atomicWrites, etcd } = createInterfaces(service, options);
+
+  monitor.quota = quota;
+  monitor.store = () => ({
+    keys: machine.size,
+    revision: machine.revision,
+    compactRevision: machine.compactRevision,
+    memory: machine.memory,
+    quota: service.memory,
+    socketWatches: sockets.watchCount,
+  });
+  if (config.logLevel === "debug") logRequests(service, machine, onEvent);
+
+  return {
+    service,
+    app,
+    acceptClient: (socket, request) => sockets.accept(socket, callerOf(service, request)),
+    serveGrpc: lazyGrpcHandler(etcd),
+    parts: [
+      ...service.parts(),
+      memoryReporter(service, onEvent),
+      { onTurn: () => authTasks.onTurn() },
+      { onTurn: () => quota.onTurn() },
+      { drain: () => atomicWrites.drain() },
+      { onTurn: () => etcd.onTurn(replica.leaderId), stop: () => etcd.stop() },
+      { onTurn: () => version.onTurn(), stop: () => version.stop() },
+      { onTurn: () => writeQueue.advance(), stop: () => writeQueue.stop() },
+      { onTurn: () => events.onTurn(), stop: () => events.stop() },
+      // A socket closes after the pending requests have failed, so that its client gets those failures.
+      { onTurn: () => sockets.onTurn(), close: () => sockets.close() },
+      { onTurn: (nowMs) => monitor.sampler.onTime(nowMs, machine.revision) },
+    ],
+  };
+}
+
+function createInterfaces(service: KvNodeService, options: KvNodeServiceOptions) {
+  const { config, machine, origins, onInternalError } = options;
+  const node = {
+    service,
+    machine,
+    outdatedFailure: service.version.outdatedFailure,
+    isUpgrading: service.version.isUpgrading,
+    largeReads: new Semaphore(LARGE_READS_MAX),
+    onInternalError,
+  };
+  const atomicWrites = new AtomicWrites(node);
+  const etcd = new Dispatcher({
+    service,
+    methods: createEtcdService(node, config),
+    requestBytesMax: config.etcdRequestBytesMax,
+    electionTimeoutMs: config.timing.electionTimeoutMsMin,
+    onInternalError,
+  });
+  const sockets = new WebSocketConnections(service, { onInternalError });
+  const denoKv = { node, writes: atomicWrites };
+  const app = createApp(service, { onInternalError, origins, denoKv, etcd, sockets });
+  return { app, sockets, atomicWrites, etcd };
+}
+
+/** Returns a handler that loads the code of gRPC at its first call. */
+function lazyGrpcHandler(etcd: Dispatcher): GrpcHandler {
+  let handler: GrpcHandler | null = null;
+  const loadAndServe: GrpcHandler = async (stream) => {
+    const { grpcHandler } = await loadGrpc();
+    handler ??= grpcHandler(etcd);
+    await handler(stream);
+  };
+  return (stream) => (handler ?? loadAndServe)(stream);
+}
+
+/** Returns a part that reports when the store nears its quota, reaches it, or falls below it. */
+function memoryReporter(
+  service: Pick<KvService, "events" | "host" | "memory">,
+  onEvent: (event: NodeEvent) => void,
+): NodePart {
+  const { events, host: { clock } } = service;
+  const observer = new MemoryObserver(() =>
+    clock.dateMs() - (events.history.timeOf(events.revision) ?? 0)
+  );
+  return {
+    onTurn(nowMs) {
+      const event = observer.observe(service.memory, nowMs);
+      if (event !== null) onEvent(event);
+    },
+  };
+}
+
+/**
+ * Reports each response of a node, and each command that it applies as the leader. An operator can follow
+ * a request to the leader by these events.
+ */
+function logRequests(
+  service: Pick<KvService, "guard" | "monitor" | "status">,
+  machine: KvStateMachine,
+  onEvent: (event: NodeEvent) => void,
+): void {
+  service.monitor.onRequest = ({ caller, durationMs, ...request }) =>
+    onEvent({
+      kind: "request",
+      requestId: caller.requestId,
+      ...request,
+      durationMs: Math.round(durationMs * 100) / 100,
+      token: service.guard.tokenOf(caller)?.name ?? "",
+      address: caller.address,
+      leader: service.status().leaderId,
+    });
+  machine.onApplied = ({ index, command, author, result }) => {
+    if (isLeaderCommand(command) || service.status().role !== "leader") return;
+    const requestId = author.requestId || textOf(requestKeyOf(command));
+    onEvent({ kind: "applied", requestId, index, revision: result.revision ?? 0 });
+  };
+}
+
+function textOf(key: RequestKey | undefined): string {
+  if (key === undefined) return "";
+  return "idempotencyKey" in key ? key.idempotencyKey : `${key.session}/${key.sequence}`;
+}
