@@ -1,4 +1,41 @@
-// Opens a data directory: reads it, repairs what a crash explains, and refuses other damage.
+// Recovery: how a node opens its data directory after a stop, a crash or damage to the disk.
+//
+// A crash leaves a torn write at the end of the log, which the node never acknowledged and may
+// drop. A bad sector looks much the same, but may hold a committed entry or a vote. Truncating the
+// log there could delete the last copy of an entry, and two damaged nodes of three could elect no
+// leader to send the rest. Refusing to start would turn every bad sector into the loss of a member.
+//
+// So each batch records up to where the log was synced before it. Bad bytes that a later batch
+// calls durable are damage; others at the end are a torn write. A start takes these steps:
+//
+// 1. It locks the directory, and reads the segments and snapshots.
+// 2. It makes a plan by the tables in recovery/recovery_rules.ts, and loads the newest usable
+//    snapshot. If the state machine refuses that one, it plans again.
+// 3. It truncates a torn write, and completes an interrupted change of segment
+//    (recovery/repair.ts).
+// 4. It copies the last batch to a new file, since that batch may be readable without being durable
+//    (recovery/rewrite_tail.ts).
+//
+// Damaged entries stay in the log as gaps. The running node fetches them from any member by index
+// and term, which identify an entry in the whole cluster (core/replica/repairs.ts). A node without
+// a usable snapshot keeps its log and its vote, and fetches a snapshot. It stays a voter, since a
+// change of members might lack a majority.
+//
+// Invariants (rules X-1 to X-5 in core/raft/RULES.md):
+//
+// - Log and snapshots do not change before the plan is complete, so a refused directory stays as it
+//   was. After a crash during recovery, the next start makes the same decisions.
+// - A node that may have forgotten its vote, or cannot tell the index and term of a lost entry,
+//   does not start (`LostLogError`).
+// - A node with gaps votes, but does not campaign. It commits, applies and acknowledges nothing
+//   from the first gap on.
+//
+// One case is undecidable: a last batch that was synced and then damaged looks like a torn write,
+// and is truncated. And repair needs a source. If a majority has lost an entry that no running node
+// holds, the cluster waits for a node that does. Two nodes of three also wait for the third if one
+// has lost its snapshots, and the other is a new leader that has not applied that far.
+//
+// FORMAT.md describes the files, and lists each case.
 
 import { LIMITS, type Storage, StorageFullError } from "@raftkv/core";
 import type { LogPosition } from "@raftkv/core/raft";

@@ -1,9 +1,5 @@
-// The requests that this node has sent to a leader, and what its log says about them.
-//
-// A leader appends a forwarded request once at most, and only in the term that the request names. The
-// terms in a log never decrease. So a request has no effect, now or later, if this node has applied an
-// entry of a later term without meeting it. That proof needs the id of every entry of the request's term:
-// an entry without an id may hide the request, and so may a snapshot.
+// The requests that this node has sent to a leader, and what its log proves about them.
+// forwarding_queue.ts explains the proof.
 
 import { invariant } from "../assert.ts";
 import { PendingMap } from "../pending_map.ts";

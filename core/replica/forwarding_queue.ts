@@ -1,5 +1,36 @@
-// Requests that are not in this node's log: they wait for a leader, or were forwarded to one. Commands
-// and administrative requests each have a queue.
+// Forwarding: how a request reaches the leader from any node, and takes effect at most once.
+//
+// Only the leader appends to the log, but a client should need one URL and no redirects. So a
+// follower sends its clients' requests to the leader. If the leader fails or the link breaks, the
+// follower does not know whether they were appended. Sending them again could apply them twice, and
+// failing them would show every election to the clients. Sessions do not help, since plain HTTP and
+// etcd's API have none. Equal content proves nothing either: two clients may send the same write.
+//
+// The follower therefore learns the outcome from its own log. A request has an id: a random number
+// of the forwarding process, and a counter. It also names the term of the intended leader, which
+// copies the id into the entry. Then one of these happens:
+//
+// 1. The leader responds, or the follower applies an entry with that id. The client gets the
+//    result.
+// 2. The receiver responds that it does not lead. The request waits for a leader again.
+// 3. The follower applies an entry of a later term without having met the id. Terms never decrease
+//    along a log, so the request can never take effect. The follower proposes it again.
+// 4. No response comes, and a snapshot or an entry without an id may hide the request. Or its
+//    deadline passes. The client is told that the outcome is unknown.
+//
+// Invariants (rules P-1 to P-5 and P-9 to P-12 in ../raft/RULES.md):
+//
+// - A leader takes each id once, and only in the term that the request names. So a follower may
+//   send its requests again when a link returns within the term.
+// - A request travels one hop. A node never forwards what a peer has sent it.
+// - New requests wait while those of an earlier term are undecided, so that writes keep their
+//   order.
+// - The id is stored beside the payload, and changes no state, hash or limit. Any copy of an entry
+//   may drop it, as those for older releases do (proposal_ids.ts). It takes about 11 bytes, or 2
+//   for a write that was not forwarded.
+//
+// This file has the queue of the requests that wait for a leader or were sent to one. Commands
+// (proposals.ts) and administrative requests (admin_requests.ts) each have such a queue.
 
 import { invariant, unreachable } from "../assert.ts";
 import type { Entry } from "../raft/entry.ts";

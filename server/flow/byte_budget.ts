@@ -1,5 +1,21 @@
-// Bounds the memory of the large requests that a node works on. The other bounds of bytes
-// in flight follow from the size of this budget, which the manual calls the allowance.
+// Bounds the memory of the large requests that a node works on. ../config/memory_limits.ts derives
+// the size of this budget, the allowance, from the node's memory. The other thresholds follow from
+// it:
+//
+// - Half of it is in use: the node delays reading requests above 64 KiB, for at most
+//   `--request-ms-max`, or 10 s in a mounted app. A request's own timeout starts once it is read.
+// - All of it is in use: bodies and WebSocket frames above 16 KiB that have arrived wait. After 10
+//   s, or if those that wait fill a second budget, the node refuses one as `overloaded` or closes
+//   its WebSocket.
+// - Waiting writes take three quarters of it, or 64 MiB: the node refuses further costly writes as
+//   `overloaded` (write_queue.ts).
+// - Unread WebSocket responses take all of it: the node delays the reads of each socket that has 1
+//   MiB unread (../websocket/).
+// - Unfinished requests and unread HTTP responses take three budgets, or 256 MiB: the node
+//   disconnects the slowest clients (../listener/connection.ts).
+// - One HTTP/2 connection holds 1/16 of that last limit: the node takes 256 bytes of each new
+//   request, and the rest waits at the client. At half of the limit it refuses requests with a body
+//   (../listener/http2/).
 
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";

@@ -1,5 +1,9 @@
-// Flow control: what waits for what. A node has one thread and bounded memory, and its clients send and
-// read at any speed. Small requests and responses pass all of this at once.
+// Admission: what waits for what.
+//
+// A node has one thread and bounded memory, and its clients send and read at any speed. A burst of
+// large requests must not exhaust the memory, hold up small requests, or delay heartbeats until the
+// followers elect another leader. Refusing the burst would only make its clients retry. So large
+// work waits, as early on its way as it can. Small requests and responses pass all of this at once.
 //
 //   What waits                 In                 For
 //   1. the rest of a request   ByteBudget         half of the budget to be free; it waits at its client
@@ -9,21 +13,29 @@
 //   4. a response to a read    ResponseWindows    a window, if very many responses are being sent
 //   5. the next piece          PacedPieces        its own client to take the last piece
 //
-// Each waits only for work of its own row or a later one, so there is no cycle. Only the last row waits for
-// a client that reads. All that a response holds there is its window and its pin:
+// A *window* is the memory for one *piece* of a response. A *pin* keeps old data alive: a view of
+// the store, or the previous values of a write. byte_budget.ts and response_windows.ts list the
+// thresholds.
 //
-// - A *window* is the memory for one *piece*. A response acquires it once, and never waits for more. It is
-//   sent whole only while memory is plentiful. The response to a write takes its window without waiting.
-// - A *pin* keeps old data alive: a view of the store, or the previous values of a write.
-// - A response is *stalled* if its client has taken nothing for some seconds. The node *evicts* it if another
-//   needs its window and the stalled ones hold much. It also evicts responses that pin too much together.
+// A `Semaphore` narrows a row for one kind of work: the bodies of an HTTP/2 connection (1), the
+// large requests of gRPC and Deno KV (2), and the large reads that are being built (3). Watches and
+// WebSockets have no window. They wait for their own connection, whose unread bytes the listener
+// and ../websocket/ bound.
 //
-// A `Semaphore` narrows a row for one kind of work: the bodies of an HTTP/2 connection (1), the large requests
-// of gRPC and Deno KV (2), and the large reads that are being built (3). Watches and WebSockets have no window.
-// They wait for their own connection, whose unread bytes the listener and `websocket/` bound.
+// Admitted work shares the thread. Long work is a generator of `Steps` (../steps.ts), which
+// ../scheduler.ts runs in slices, with a pause for the sockets every 3 ms. An entry of the log is
+// applied in one step, which the limits of a command keep short.
 //
-// All parts use the same verbs. `acquire` waits, `maybeAcquire` and `maybeTake` give up instead, `take`
-// overdraws, and `release` gives back.
+// Invariants:
+//
+// - Work waits only for work of its own row or a later one, so there is no deadlock.
+// - Only the last row waits for a client to read. A response holds nothing there but its window and
+//   its pin, and the node may evict it to free those.
+// - A response acquires its window once, and never waits for more. The response to a write takes
+//   its window without waiting.
+//
+// All parts use the same verbs. `acquire` waits, `maybeAcquire` and `maybeTake` give up instead,
+// `take` overdraws, and `release` gives back.
 
 export {
   ByteBudget,

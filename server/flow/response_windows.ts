@@ -1,4 +1,14 @@
-// Bounds the memory that large responses hold until their clients have read them.
+// Bounds the memory that large responses hold until their clients have read them. Their windows
+// together have as much memory as the budget of requests.
+//
+// - A key, a page or a read of Deno KV is sent whole if three quarters of that memory stay free.
+//   Otherwise it is sent in pieces.
+// - A response waits if its connection would hold half of the free memory or more. Smaller
+//   responses pass it. It fails at its own timeout, or after 60 s.
+// - A response is stalled if its client has taken nothing for 5 s. The node evicts it if another
+//   needs its window, and the stalled ones hold more than an eighth of the memory.
+// - Responses older than 5 s may together pin two copies of the store and one budget (pins.ts).
+//   Beyond that the node evicts stalled ones, and then those that pin most.
 
 import { ApiError } from "@raftkv/core/api";
 import type { Clock, Timer } from "../host/host.ts";

@@ -1,18 +1,44 @@
-// Listens on the port of a node. HTTP/1.1, HTTP/2 and WebSockets share it, with or without TLS.
+// The listener: one port for HTTP/1.1, HTTP/2, gRPC and WebSockets, with or without TLS.
+//
+// Clients share the port and the process with Raft. Those that are slow or too many must not take
+// the memory and the file descriptors that the log and the peers need. The servers of Deno 2.9
+// cannot ensure that at a fair price. `Deno.serve` has no timeouts or connection limit, and stops
+// at the first error of `accept`. `node:http` takes twice its CPU time. `node:http2` takes several
+// times as much, and a client's GOAWAY can crash it. tests/runtime records the faults.
+//
+// So the listener reads the bytes itself. A connection passes these stages:
+//
+// 1. It is accepted if the limits allow one more. Otherwise it displaces the connection that has
+//    waited longest for a request, or is closed if none waits.
+// 2. If the node has a certificate, the first byte tells whether a TLS handshake follows
+//    (tls_server.ts).
+// 3. A strict parser reads HTTP/1.1 (http1/). In tests/server/listener, http1_rules_test.ts names
+//    its rules, and http1_differences.ts lists where it differs from Node's.
+// 4. The preface of HTTP/2 hands the connection to http2/, which gRPC and Deno's KV client need. An
+//    upgrade hands it to the package `ws` (websocket_server.ts), as a client or a peer.
+//
+// Invariants:
+//
+// - A connection is in `Connections` (connection.ts) at every stage. That one set enforces the
+//   deadlines, and bounds the bytes of unfinished requests and unread responses.
+// - The clock of the deadlines stands still while the process is paused, which is no fault of a
+//   client.
+// - A node with a data directory keeps some file descriptors free of connections.
+// - A client that lacks the required TLS or certificate reaches only `/livez` and `/readyz`.
+// - An error of `accept` or of one connection never ends the listener.
 
 import { isOutOfFiles } from "@raftkv/storage";
 import { Connections, end } from "./connection.ts";
 import { ConnectionSocket } from "./connection_socket.ts";
 import { Http1Connection } from "./http1/connection.ts";
 import { Http2Connection } from "./http2/connection.ts";
-import { OpenFiles } from "./open_files.ts";
 import type { Listener, ListenerOptions } from "./options.ts";
 import { WebSocketServer } from "./websocket_server.ts";
 import { PEER_PATH } from "@raftkv/transport";
 import { GrpcError, type GrpcHandler, refuseCall, STATUS } from "./grpc.ts";
 import { type Client, failureResponse, type HttpHandler } from "./message.ts";
 import { type Accepted, TlsServer } from "./tls_server.ts";
-import type { ByteStream, IncomingConnection, Port } from "../host/host.ts";
+import type { ByteStream, IncomingConnection, Port, Resources } from "../host/host.ts";
 import { sleep } from "../host/clock.ts";
 
 /**
@@ -202,6 +228,44 @@ class PortListener implements Listener {
     // Without a handler, an error would end the process.
     socket.on("error", () => {});
     return socket;
+  }
+}
+
+/** Descriptors that stay free. */
+const RESERVED_FILES = 32;
+/** Connections that one check admits. */
+const CONNECTIONS_PER_CHECK = 32;
+/** The time for which a limit counts once it is found: the program around the node may close files. */
+const RECHECK_MS = 10_000;
+
+/** Keeps connections from taking the file descriptors that log, snapshots and peers need. */
+class OpenFiles {
+  readonly #resources: Resources;
+  readonly #path: string;
+  #connectionsMax = 0;
+  #recheckAtMs = 0;
+
+  /** @param path A file or directory that the process may read. */
+  constructor(resources: Resources, path: string) {
+    this.#resources = resources;
+    this.#path = path;
+  }
+
+  /** Whether the reserve is free with so many connections open. */
+  allows(connections: number, nowMs: number): boolean {
+    if (connections > this.#connectionsMax && nowMs >= this.#recheckAtMs) {
+      const free = this.#resources.freeDescriptors(
+        this.#path,
+        RESERVED_FILES + CONNECTIONS_PER_CHECK,
+      );
+      // With a very low limit, clients get half of what there is.
+      this.#connectionsMax = Math.max(
+        connections + free - RESERVED_FILES,
+        (connections + free) / 2,
+      );
+      if (free < RESERVED_FILES + CONNECTIONS_PER_CHECK) this.#recheckAtMs = nowMs + RECHECK_MS;
+    }
+    return connections <= this.#connectionsMax;
   }
 }
 

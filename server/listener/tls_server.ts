@@ -78,6 +78,7 @@ export class TlsServer {
   /**
    * Declines to resume a session whose certificate fails the check, so that a client that has renewed
    * it shows the new one. The runtime resumes every session, but only in that session's version of TLS.
+   * A 401 would not do: it follows a new ticket for the same certificate.
    */
   #alternativesTo(socket: TLSSocket, certificates: Certificates): TLSSocketOptions[] {
     const shown = shownBy(socket);

@@ -1,5 +1,14 @@
 // A connection with TLS as a stream of bytes. `node:tls` only encrypts and decrypts: the connection
-// stays one of `Deno.listen`. server/DECISIONS.md says why.
+// stays one of `Deno.listen`. That adds about 15 µs to a request. The cheaper ways fail a node in
+// Deno 2.9:
+//
+// - `Deno.listenTls` (4 µs) has no client certificates and no TCP_NODELAY, so a response that
+//   follows another waits 40 ms.
+// - `node:tls` on a socket of `node:net` (10 µs) goes on reading into memory while it is paused.
+// - The private handle of `node:tls` (8 µs) may change with any release.
+//
+// The times are of a server that answers 64 clients of `h2load` with a constant, on two cores of an
+// AMD EPYC.
 
 import { nextTick } from "node:process";
 import { Duplex } from "node:stream";

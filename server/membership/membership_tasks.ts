@@ -1,4 +1,38 @@
-// Background tasks that keep a node's place in its cluster.
+// Membership: how a node gets its place in a cluster, keeps it, and learns that it has lost it.
+//
+// Raft changes the members through the log (rules M in core/raft/RULES.md). It assumes that an id
+// always means the same disk, and that members can reach each other. In practice operators replace
+// disks, restore images and move nodes. If a node without its data votes under its old id, a term
+// can have two leaders. And a node that was away has an old list of members, so no leader may be in
+// touch with it.
+//
+// Every data directory therefore has a random incarnation, which the configuration records. At its
+// start (../node/find_place.ts) a node takes its id from its directory. With an empty directory it
+// does one of these:
+//
+// - It bootstraps a cluster with the members in its settings.
+// - It joins (join.ts). The cluster draws a random id and adds a learner, which the node recognizes
+//   by its URL. The file `joining` tells a later start with an empty log to ask again, and not to
+//   bootstrap.
+// - It heals (heal.ts): it joins as `NAME.RANDOM`, in place of its former self. It bootstraps only
+//   after every listed member has responded, since a majority of empty nodes proves nothing.
+//
+// This file starts the tasks of a running node. They choose its peers (peer_connections.ts), find
+// members that its log does not name yet (introductions.ts, admission.ts), correct its URL
+// (advertised_url.ts), and ask whether it is still a member (removal_check.ts).
+//
+// Invariants:
+//
+// - An id that has voted never passes to another directory. A joining node takes over an existing
+//   id only from a learner whose directory no member has met.
+// - A joining node becomes a voter only after the leader has dialled its URL, so a wrong URL costs
+//   no quorum. The link itself is the proof: a separate probe could meet another process.
+// - Two members share a URL only while one replaces the other.
+// - A node believes that it was removed only from its own log, or from a linearizable read at
+//   another node. An introduction is not enough, since its configuration may be uncommitted.
+//
+// A node trusts the response at a member's URL. Whoever can respond there can stop the node, but
+// cannot corrupt it. `https:` URLs prevent that.
 
 import type { Configuration, Member, NodeId, RaftTiming } from "@raftkv/core/raft";
 import type { Fence, Input, Replica } from "@raftkv/core/replica";

@@ -1,4 +1,21 @@
-// The node as HTTP and WebSocket handlers see it. Tests put a fake in its place.
+// The service: the node as HTTP, WebSockets, Deno KV and etcd's API see it. ../node/ implements
+// these interfaces, and the folders here have the parts:
+//
+//   calls/      checks the permissions of a call, runs it, and turns its result into a response
+//   requests/   hands writes and reads to the replica, and waits for its replies
+//   watches/    delivers the changes of the store
+//   reports/    describes the node: health, metrics, its host and backups
+//
+// A PUT takes this way, and its result returns through the callbacks of the same parts:
+//
+// 1. ../listener/ reads the request, and ../http/ routes it and identifies the caller.
+// 2. ../operations/ validates its fields, and makes a call with a command.
+// 3. calls/service_call.ts checks the caller's permissions.
+// 4. requests/proposer.ts encodes the command. A costly one waits for admission (../flow/mod.ts).
+// 5. ../node/replica_loop.ts gives it to the replica, which appends it to the log or forwards it to
+//    the leader (core/replica/forwarding_queue.ts).
+// 6. Once a quorum has the entry on disk, the state machine applies it (core/kv/). The replica's
+//    reply ends the request in requests/replica_requests.ts.
 
 import type {
   Configuration,

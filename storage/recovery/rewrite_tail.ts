@@ -4,7 +4,11 @@
 // restarts, later syncs succeed, and bytes written over or after them may be lost as well. The last
 // process may have met such a failure, or may have been killed before its sync. Each batch proves
 // that those before it were synced. Nothing proves that for the last one, so it is written again,
-// to a new file.
+// to a new file. A marker written on failure could itself be lost, and a copy of the whole segment
+// may not fit on a full disk. The copy does not heal a segment in which more batches follow a failed
+// sync: peers repair that damage when it shows.
+//
+// See Rebello et al., 2020: https://www.usenix.org/conference/atc20/presentation/rebello
 
 import { invariant } from "@raftkv/core";
 import type { HardState } from "@raftkv/core/raft";

@@ -1,6 +1,33 @@
-// The watch of a range, for all interfaces. It keeps only its position and reads its events from the
-// history, so a slow client costs no more memory than a fast one. While it is up to date it sleeps in the
-// feed, and costs nothing.
+// Watches: how the changes of a range of keys reach a client.
+//
+// A node may have many thousands of watches, whose clients read at any speed. A queue of events for
+// each would grow without bound behind a slow client. A write that looked at each watch would slow
+// down with their number.
+//
+// So a watch has no queue, only a position: the next revision to read. When its client can take
+// more, it computes that revision's events from the store's history
+// (core/kv/mvcc/event_history.ts). HTTP, WebSockets, etcd's API and Deno KV share this code, and
+// only format the events. A watch is in one of two states:
+//
+// - Asleep: it has read all revisions. The feed (revision_feed.ts) keeps it in an interval tree
+//   (range_index.ts), so a write finds the watches of its keys without visiting the others.
+//   Sleeping watches share the feed's position.
+// - Awake: it has revisions to read, and takes turns with the other watches of its stream
+//   (watch_queue.ts).
+//
+// Watches of the same events share one message (shared_work.ts). Watches that catch up share one
+// pass over the history (change_index.ts).
+//
+// Invariants:
+//
+// - A watch gets each revision that concerns it once, complete and in order. If the history lacks
+//   one, the watch ends as `compacted`. An etcd watch may begin in compacted revisions only if they
+//   provably have no event for it (core/kv/mvcc/resumption.ts).
+// - A bookmark never passes an event that is still to come.
+// - The watches of one stream that are up to date get their events in the order of the revisions.
+// - The session checks the caller's permission before each notice of events, and when tokens or
+//   roles change.
+// - Waking, reading and closing run in slices of the scheduler, however many watches there are.
 
 import type { ApiError } from "@raftkv/core/api";
 import type { Caller, Key, KvEvent } from "@raftkv/core/kv";
