@@ -94,6 +94,7 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { folders, items } = await kv.folder({ prefix: "db/" });
    * ```
+   * @returns The fields of `FolderAnswer` in `@raftkv/core/api`.
    */
   folder(options?: OptionsOf<"folder">): Promise<ResponseOf<"folder">>;
 
@@ -105,6 +106,27 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { memoryBytes, folders } = await kv.sizes({ limit: 10 });
    * ```
+   * @returns These fields:
+   * - `revision: integer` The revision of the store that the response reflects.
+   * - `sizeBytes: integer` The size of the values.
+   * - `memoryBytes: integer` An estimate of the part of the quota that keys and values take, without their history.
+   * - `earliestMs?: integer` With details, the time at which the history begins. A key without `timeMs` is older.
+   * - `count: integer` The number of keys with the requested prefix, at any depth.
+   * - `folders: object[]` The folders among the `limit` largest children, by `memoryBytes` and largest first.
+   *   - `prefix: string` The prefix, with the delimiter.
+   *   - `count: integer` The number of keys with the prefix, at any depth.
+   *   - `sizeBytes: integer` The size of the values.
+   *   - `memoryBytes: integer` An estimate of the part of the quota that keys and values take, without their history.
+   * - `items: object[]` The keys among them, in the same order.
+   *   - `key: string` The key.
+   *   - `createRevision: integer` The revision at which the key was last created.
+   *   - `modRevision: integer` The revision of its last change.
+   *   - `version: integer` The number of writes since it was created; 1 for a new key.
+   *   - `lease?: string` The lease that the key is attached to, if any. The key is deleted when the lease ends.
+   *   - `sizeBytes: integer` The size of the values.
+   *   - `memoryBytes: integer` An estimate of the part of the quota that keys and values take, without their history.
+   *   - `timeMs?: integer` The time of the revision, in milliseconds since 1970; left out if it is not known.
+   *   - `preview: string` The beginning of the value as one line for people.
    */
   sizes(options?: OptionsOf<"sizes">): Promise<ResponseOf<"sizes">>;
 
@@ -116,6 +138,7 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { items } = await kv.search({ contains: "postgres", values: true });
    * ```
+   * @returns The fields of `SearchAnswer` in `@raftkv/core/api`.
    */
   search(options: OptionsOf<"search">): Promise<ResponseOf<"search">>;
 
@@ -127,6 +150,7 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { revisions } = await kv.changes({ prefix: "db/", limit: 10 });
    * ```
+   * @returns The fields of `ChangesAnswer` in `@raftkv/core/api`.
    */
   changes(options?: OptionsOf<"changes">): Promise<ResponseOf<"changes">>;
 
@@ -138,6 +162,7 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { changes, count } = await kv.diff({ prefix: "db/", from: 1 });
    * ```
+   * @returns The fields of `DiffAnswer` in `@raftkv/core/api`.
    */
   diff(options: OptionsOf<"diff">): Promise<ResponseOf<"diff">>;
 
@@ -149,6 +174,10 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { items, cursor } = await kv.listKeys({ prefix: "db/" });
    * ```
+   * @returns These fields:
+   * - `revision: integer` The revision of the store that the response reflects.
+   * - `items: KeyJson[]`
+   * - `cursor: string | null`
    */
   listKeys(
     options?: Omit<OptionsOf<"range">, "keysOnly" | "countOnly">,
@@ -162,6 +191,14 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { versions } = await kv.history({ key: "db/host" });
    * ```
+   * @returns These fields:
+   * - `revision: integer` The revision of the store that the response reflects.
+   * - `versions: object[]` The changes of this page, newest first.
+   *   - `timeMs?: integer` The time of the revision, in milliseconds since 1970; left out if it is not known.
+   *   - `revision: integer` The revision of the change.
+   *   - `kv: KeyValueJson | null` The entry that it wrote; null if it deleted the key.
+   * - `next: integer | null` The `revision` of the next page; null on the last.
+   * - `compactRevision: integer` The first readable revision, or 0 if all are readable.
    */
   history(options: OptionsOf<"history">): Promise<ResponseOf<"history">>;
 
@@ -175,6 +212,9 @@ export interface Client extends Kv {
    * await kv.put("db/port", 5432);
    * const { revision } = await kv.revisionAt({ timeMs: Date.now() });
    * ```
+   * @returns These fields:
+   * - `revision: integer` The last revision that was written up to that time.
+   * - `timeMs: integer` That time, in milliseconds since 1970.
    */
   revisionAt(options: OptionsOf<"revisionAt">): Promise<ResponseOf<"revisionAt">>;
 
@@ -245,6 +285,7 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { nodeId, sizeBytes } = await kv.takeSnapshot();
    * ```
+   * @returns The fields of `TakenSnapshotAnswer` in `@raftkv/core/api`.
    */
   takeSnapshot(options?: RequestOptions): Promise<ResponseOf<"takeSnapshot">>;
 
@@ -256,6 +297,9 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { revision } = await kv.raiseRevision(2);
    * ```
+   * @returns These fields:
+   * - `revision: integer` The revision of the store that the response reflects.
+   * - `compactRevision: integer` The first revision that can still be read.
    */
   raiseRevision(revision: number, options?: RequestOptions): Promise<ResponseOf<"raiseRevision">>;
 
@@ -267,6 +311,7 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const { compactRevision, permissions } = await kv.describeNode();
    * ```
+   * @returns The fields of `NodeAnswer` in `@raftkv/core/api`.
    */
   describeNode(options?: RequestOptions): Promise<ResponseOf<"node">>;
 
@@ -278,6 +323,7 @@ export interface Client extends Kv {
    * declare const kv: Client;
    * const rate = (await kv.samples()).samples.at(-1)?.requestsPerSecond;
    * ```
+   * @returns The fields of `SamplesAnswer` in `@raftkv/core/api`.
    */
   samples(options?: RequestOptions): Promise<ResponseOf<"samples">>;
 

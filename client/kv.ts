@@ -50,13 +50,32 @@ export interface Elected<T = Json> {
 }
 
 /** The remaining time of a lease, and its keys. */
-export interface LeaseTime extends Omit<ResponseOf<"leaseTimeToLive">, "revision"> {}
+export interface LeaseTime extends Omit<ResponseOf<"leaseTimeToLive">, "revision"> {
+  /** The lease's id. */
+  readonly lease: string;
+  /** Seconds until it expires. */
+  readonly ttl: number;
+  /** Seconds that it lives after each renewal. */
+  readonly grantedTtl: number;
+  /** The keys that are attached to it. */
+  readonly keys: readonly string[];
+}
 
 /** The result of {@linkcode Kv.deleteRange}. */
-export interface Deleted extends Omit<ResponseOf<"deleteRange">, "prevKvs"> {}
+export interface Deleted extends Omit<ResponseOf<"deleteRange">, "prevKvs"> {
+  /** The number of deleted keys. */
+  readonly deleted: number;
+  /** The revision of the store that the response reflects. */
+  readonly revision: number;
+}
 
 /** The result of {@linkcode Kv.compact}. */
-export interface Compacted extends ResponseOf<"compact"> {}
+export interface Compacted extends ResponseOf<"compact"> {
+  /** The revision of the store that the response reflects. */
+  readonly revision: number;
+  /** The first revision that can still be read. */
+  readonly compactRevision: number;
+}
 
 /**
  * A key-value store: a cluster, or a node in the same process.

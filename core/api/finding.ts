@@ -2,7 +2,14 @@
 
 import type { TypeOf } from "./shape.ts";
 
-/** The time at which a trouble began, or at which a node first saw it. */
+/**
+ * The time at which a trouble began, or at which a node first saw it.
+ *
+ * Fields:
+ * - `timeMs: integer` The time of the responding node's wall clock, in milliseconds since 1970.
+ * - `ageMs: integer` The time that has passed since.
+ * - `isExact: boolean` Whether the trouble began then. If not, the node first saw it then, and it may be older.
+ */
 export type Onset = TypeOf<"Onset">;
 
 /** A condition that harms the cluster, or will. */

@@ -7,7 +7,16 @@
 import type { TypeOf } from "./shape.ts";
 
 /** The memory of a store, and its limit. */
-export interface MemoryJson extends TypeOf<"Memory"> {}
+export interface MemoryJson extends TypeOf<"Memory"> {
+  /** The memory of everything that the store keeps. */
+  readonly usedBytes: number;
+  /** The part of it that compaction can free. */
+  readonly historyBytes: number;
+  /** The smallest quota of the members, without learners that wait for a larger one. */
+  readonly quotaBytes: number;
+  /** `high` from 80% of the quota without the history; `full` while the store refuses to grow. */
+  readonly level: "ok" | "high" | "full";
+}
 
 /** Describes the memory of a store for an operator, with advice if it is high. */
 export function describeMemory(
