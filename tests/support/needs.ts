@@ -1,4 +1,4 @@
-// Tests that need more than Deno, or much time. `deno task test` leaves them to
+// Tests that need more than Deno, or much time. `deno test` and `deno task test` leave them to
 // `deno task test:system`, which skips a test, with the reason, if the machine lacks what it needs.
 
 import { SKIP_SYSTEM_TESTS, SYSTEM_TAG } from "../../tools/gate/report.ts";
@@ -16,7 +16,7 @@ export interface SystemTests {
   step(parent: Deno.TestContext, name: string, fn: TestBody): Promise<boolean>;
 }
 
-const isDeferred = Deno.env.get(SKIP_SYSTEM_TESTS) === "1";
+const isDeferred = Deno.env.get(SKIP_SYSTEM_TESTS) !== "0";
 
 /** Declares what a test needs: `needs("chromium").test(name, fn)`. */
 export function needs(...all: readonly Need[]): SystemTests {

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { assertArrayIncludes, assertEquals } from "@std/assert";
+import { assertArrayIncludes, assertEquals, assertStringIncludes } from "@std/assert";
 import { HEAVY_FILES } from "../../tools/gate/heavy_files.ts";
 import { checkJobs, testJobs } from "../../tools/gate/jobs.ts";
 import { causeOf, countOf } from "../../tools/gate/report.ts";
@@ -109,6 +109,50 @@ Deno.test("each test runs in one of the two tasks, or is counted with its reason
 
 Deno.test("where programs are required, a test that lacks one fails", async () => {
   assertEquals(await summary(SYSTEM, true), ["1 passed, 2 failed"]);
+});
+
+/** Runs Deno in the checkout without the gate's choice of tests, and returns its output. */
+async function denoByHand(...args: string[]): Promise<string> {
+  const { SKIP_SYSTEM_TESTS: _, ...env } = Deno.env.toObject();
+  const options = { args, cwd: CHECKOUT, clearEnv: true, env: { ...env, NO_COLOR: "1" } };
+  const { stdout } = await new Deno.Command(Deno.execPath(), options).output();
+  return new TextDecoder().decode(stdout);
+}
+
+Deno.test("deno test -P skips the system tests, and the task test:only runs them", async () => {
+  const file = "tests/tools/sample_tests.ts";
+  assertEquals(countOf(await denoByHand("test", "-P", "--no-check", file), false).passed, 1);
+  assertEquals(countOf(await denoByHand("task", "test:only", file), false).passed, 2);
+});
+
+Deno.test("deno test -P has Deno KV, and runs long tests and Deno's faults only by name", async () => {
+  using copy = new TemporaryDirectory();
+  copy.write("deno.json", JSON.stringify({ test: project.test, unstable: project.unstable }));
+  for (const folder of ["core", "long", "runtime"]) {
+    Deno.mkdirSync(`${copy.path}/tests/${folder}`, { recursive: true });
+    copy.write(
+      `tests/${folder}/a_test.js`,
+      `Deno.test("${folder}", () => void new Deno.KvU64(1n));`,
+    );
+  }
+  const passed = async (...paths: string[]) => {
+    const { stdout } = await run(Deno.execPath(), ["test", "-P", ...paths], { cwd: copy.path });
+    return Array.from(stdout.matchAll(/^(\w+) \.\.\. ok/gm), ([, name]) => name);
+  };
+  assertEquals(await passed(), ["core"]);
+  assertEquals(await passed("tests/long", "tests/runtime"), ["long", "runtime"]);
+});
+
+Deno.test("a warning of the linter fails its check", async () => {
+  using files = new TemporaryDirectory();
+  const lint = (source: string) => {
+    const args = [...SUBTASKS.check.lint[1].split(" "), "--no-config", files.write("a.ts", source)];
+    return run(Deno.execPath(), args, { cwd: CHECKOUT });
+  };
+  assertEquals((await lint("export const a = 1;")).code, 0);
+  const { code, stderr } = await lint("export const a = 1; const;");
+  assertStringIncludes(stderr, "warn: SyntaxError");
+  assertEquals(code, 1);
 });
 
 needs("bash").test("CI tries an installation three times, and then fails", async () => {

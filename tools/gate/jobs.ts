@@ -27,8 +27,8 @@ export interface Batch {
   readonly files: readonly string[];
 }
 
-/** The flags of `deno test` in each job. */
-export const TEST_FLAGS: readonly string[] = ["-Aq", "--unstable-kv", "--no-check"];
+/** The flags of `deno test` in each job. Permissions and unstable features come from deno.json. */
+const TEST_FLAGS = ["-P", "--quiet", "--no-check"];
 
 const LOADER = new URL("./load_tests.ts", import.meta.url).href;
 

@@ -3,7 +3,7 @@
 /** Begins the name of each test of `deno task test:system`. */
 export const SYSTEM_TAG = "[system]";
 
-/** The environment variable that skips those tests if it is 1. */
+/** The environment variable that must be 0 for those tests to run. */
 export const SKIP_SYSTEM_TESTS = "SKIP_SYSTEM_TESTS";
 
 /** The result of a job. */

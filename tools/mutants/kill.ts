@@ -108,7 +108,7 @@ function runTest(
   copy: Workspace,
 ): Promise<Outcome> {
   const flags = ["--quiet", "--no-prompt", "--no-check", "--allow-all", "--filter", name];
-  return copy.deno(["test", ...flags, `tests/${file}`], LIMIT_MS);
+  return copy.deno(["test", "--env-file=tests/system.env", ...flags, `tests/${file}`], LIMIT_MS);
 }
 
 function firstLine({ output }: Outcome): string {

@@ -9,7 +9,7 @@ export const SUBTASKS = {
     types: ["Check the types of all files", "check -q ."],
     core: ["Check the types of core/ without Deno's", "check -q core"],
     snippets: ["Check the types of code in documents", "run -A tools/check_packages.ts examples"],
-    lint: ["Apply Deno's lint rules and our own", "lint -q"],
+    lint: ["Apply Deno's lint rules and our own", "run -A tools/lint.ts"],
     format: ["Check the formatting", "fmt --check"],
     tidy: ["Find long files, dead files, import cycles and dead links", "run -R tools/tidy.ts"],
     jsdoc: ["Find exports without a comment or a type", "run -A tools/check_packages.ts doc"],
@@ -22,6 +22,10 @@ export const SUBTASKS = {
     ],
     binary: ["Write dist/raftkv, the command line as a binary", "run -A tools/compile.ts"],
     archives: ["Write an archive of the binary for each system", "run -A tools/archives.ts"],
+    fields: [
+      "Copy the fields of results from the table to their types",
+      "run -A tools/result_fields.ts",
+    ],
     npm: ["Write the npm packages into dist/npm", "run -A tools/npm.ts"],
     pages: ["Build the dashboard and the playground that nodes serve", "run -A tools/page.ts"],
   },
@@ -35,11 +39,11 @@ export const SUBTASKS = {
     ],
     disk: [
       "Kill the store and cut the power of a real disk: --kills 500 --cuts 100",
-      "test -A tests/storage/real_disk_test.ts --",
+      "test -P --env-file=tests/system.env tests/storage/real_disk_test.ts --",
     ],
     "crash-states": [
       "Recover every disk that a crash may leave: --states 1000000 --seed 7",
-      "test -A tests/storage/crash_states_test.ts --",
+      "test -P --env-file=tests/system.env tests/storage/crash_states_test.ts --",
     ],
     explore: [
       "Try every order of a few events at three nodes",
@@ -47,7 +51,10 @@ export const SUBTASKS = {
     ],
     mutants: ["Insert known bugs, and check that the tests find them", "run -A tools/mutants.ts"],
     smoke: ["Run the README's lines against a built program: COMMAND", "run -A tools/smoke.ts"],
-    long: ["Run tests/long: more kills, seeds and installs", "test -A --unstable-kv tests/long"],
+    long: [
+      "Run tests/long: more kills, seeds and installs",
+      "test -P --env-file=tests/system.env tests/long",
+    ],
   },
   bench: {
     compare: ["Compare RaftKV with etcd and Redis (the default)", "run -A bench/compare.ts"],

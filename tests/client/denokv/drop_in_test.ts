@@ -3,11 +3,11 @@
 /// <reference lib="deno.unstable" />
 
 import { Buffer } from "node:buffer";
-import { fileURLToPath } from "node:url";
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { ENCODING } from "@raftkv/core/kv-connect";
 import { decodeValue } from "../../../client/denokv/value_codec.ts";
 import { RaftKV } from "@raftkv/embed";
+import { CHECKOUT } from "../../../tools/harness/checkout.ts";
 import { Program } from "../../../tools/harness/program.ts";
 import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
 import { slow } from "../../support/needs.ts";
@@ -79,13 +79,14 @@ const WORKER = `
 slow.test("with the preload, a program and its workers open the database of the cluster", async () => {
   using directory = new TemporaryDirectory();
   const preload = import.meta.resolve("@raftkv/denokv/preload");
+  // The checkout's own configuration turns Deno KV on.
+  directory.write("deno.json", JSON.stringify({ links: [CHECKOUT] }));
   directory.write("app.ts", APP);
   directory.write("plain.ts", WORKER);
   directory.write("importing.ts", `import "${preload}";${WORKER}`);
   await using store = await RaftKV.openKv({ ...PATIENT, listen: "127.0.0.1:0", database: "app" });
   const run = async (flags: readonly string[], endpoints: string) => {
-    const config = fileURLToPath(import.meta.resolve("../../../deno.json"));
-    const args = ["run", "-A", "--config", config, "--preload", preload, ...flags, "app.ts"];
+    const args = ["run", "-Aq", "--preload", preload, ...flags, "app.ts"];
     const env = {
       RAFTKV_ENDPOINTS: endpoints,
       RAFTKV_DATABASE: "app",

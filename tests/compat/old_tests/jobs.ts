@@ -1,13 +1,16 @@
 // The jobs that run the tests of a release against a product, and check their types.
 
 import { fileURLToPath } from "node:url";
-import { batchesOf, type Job, TEST_FLAGS } from "../../../tools/gate/jobs.ts";
+import { batchesOf, type Job } from "../../../tools/gate/jobs.ts";
 import { SKIP_SYSTEM_TESTS } from "../../../tools/gate/report.ts";
 import { differencesIn, typeErrorsIn } from "./differences.ts";
 import type { Plan } from "./plan.ts";
 import type { OldTest } from "./selection.ts";
 import type { Release } from "./releases.ts";
 import { type Checkout, workspaceOf, writeWorkspace } from "./workspace.ts";
+
+/** The product may be an earlier commit, whose deno.json grants tests nothing. */
+const TEST_FLAGS = ["-Aq", "--unstable-kv", "--no-check"];
 
 const LOADER = fileURLToPath(new URL("./load_tests.ts", import.meta.url));
 const TYPE_CHECK = fileURLToPath(new URL("./check_types.ts", import.meta.url));

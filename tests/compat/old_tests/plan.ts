@@ -5,6 +5,12 @@ import { RELEASES } from "../release.ts";
 import { differencesIn } from "./differences.ts";
 import type { OldTest } from "./selection.ts";
 
+/**
+ * Counts as a part of the harness. Every system test imports it, and it has none of their assertions.
+ * tests/tools/gate_test.ts checks that it lets them run.
+ */
+const SYSTEM_TEST_SWITCH = "tests/support/needs.ts";
+
 /** The tests of a file that run. `quick` leaves out those declared with `slow` or `needs`. */
 export type Extent = "none" | "quick" | "all";
 
@@ -22,7 +28,9 @@ export type Plan = (
 export function unlessCoveredBy(today: Tree): Plan {
   return ({ path, sources }, { commit, tree }) => {
     const hasChanged = (source: string) => today.get(source) !== tree.get(source);
-    const isEdited = sources.some((source) => source.startsWith("tests/") && hasChanged(source));
+    const isEdited = sources.some((source) =>
+      source.startsWith("tests/") && source !== SYSTEM_TEST_SWITCH && hasChanged(source)
+    );
     if (commit === RELEASES.at(-1) && isEdited) return "all";
     // Only loading a file shows whether the listed tests exist.
     const isListed = differencesIn(`${commit}:${path}`).length > 0;

@@ -51,6 +51,15 @@ Deno.test("the gate repeats an old test once anything that it is made of has cha
   }
 });
 
+Deno.test("an edited helper repeats the old system tests, unless it only switches them on", () => {
+  const extentAfter = (edited: string) => {
+    const plan = unlessCoveredBy(new Map(TREE).set(edited, "edited"));
+    return plan({ ...TESTS[0]!, sources: [edited] }, { commit: RELEASES.at(-1)!, tree: TREE });
+  };
+  assertEquals(extentAfter("tests/support/host.ts"), "all");
+  assertEquals(extentAfter("tests/support/needs.ts"), "quick");
+});
+
 Deno.test("a difference must name a selected file of one of the releases", () => {
   const check = (field: string, file: string) =>
     checkListedFiles(

@@ -76,5 +76,6 @@ function configOf({ product, release, borrowed }: WorkspaceParts): object {
     "./tools/harness/": ofTests,
     [`./${BORROWED}/`]: Object.fromEntries([...packages, ...members]),
   };
-  return { ...config, scopes, lock: config.lock && { frozen: false } };
+  // A test may start a program with this configuration to see it run without unstable features.
+  return { ...config, scopes, unstable: old.unstable, lock: config.lock && { frozen: false } };
 }

@@ -71,7 +71,7 @@ Deno.test("a mutation that fails undoes those before it", () => {
 });
 
 Deno.test("a sum fails beyond its bounds or stops at them, and a missing key takes the operand", () => {
-  for (const  of of[Number, BigInt]) {
+  for (const toNumber of [Number, BigInt]) {
     const store = new Store();
     const steps = [[50, false], [1, false], [0, true], [-4, false], [-7, false], [
       -7,
@@ -79,11 +79,23 @@ Deno.test("a sum fails beyond its bounds or stops at them, and a missing key tak
     ]] as const;
     const seen = steps.map(([operand, clamps]) => {
       const result = store.apply(
-        write({ ...sum("a", of(operand)), min: numeric(of(0)), max: numeric(of(10)), clamps }),
+        write({
+          ...sum("a", toNumber(operand)),
+          min: numeric(toNumber(0)),
+          max: numeric(toNumber(10)),
+          clamps,
+        }),
       );
       return result.kind === "refused" ? result.reason : store.get("a");
     });
-    assertEquals(seen, [of(50), "out_of_range", of(10), of(6), "out_of_range", of(0)]);
+    assertEquals(seen, [
+      toNumber(50),
+      "out_of_range",
+      toNumber(10),
+      toNumber(6),
+      "out_of_range",
+      toNumber(0),
+    ]);
   }
   const mixed = new KvStateMachine().faultOf(write({ ...sum("a", 1), min: numeric(0n) }));
   assertEquals(mixed?.message, "Min/max parameters have different types than the operand");
