@@ -1,15 +1,15 @@
 // The introduction, in which two nodes show each other their configurations and addresses. It makes
 // no link, so neither node has to know the other, and either may dial.
 //
-//     dialer                                acceptor
-//       │ introduce: id, versions, nonce, life │
-//       ├─────────────────────────────────────►│ checks cluster and versions
-//       │ welcome: id, nonce, proof, life      │
-//       │◄─────────────────────────────────────┤
-//       │ confirm: proof, introduction         │
-//       ├─────────────────────────────────────►│ checks the proof
-//       │ confirm: introduction                │
-//       │◄─────────────────────────────────────┤
+//     dialer                                       acceptor
+//       │ introduce: id, versions, nonce, incarnation │
+//       ├────────────────────────────────────────────►│ checks cluster and versions
+//       │ welcome: id, nonce, proof, incarnation      │
+//       │◄────────────────────────────────────────────┤
+//       │ confirm: proof, introduction                │
+//       ├────────────────────────────────────────────►│ checks the proof
+//       │ confirm: introduction                       │
+//       │◄────────────────────────────────────────────┤
 //
 // A node that objects closes the socket without a reason: the handshake of a link reports those.
 
