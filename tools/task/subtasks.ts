@@ -28,6 +28,7 @@ export const SUBTASKS = {
     ],
     npm: ["Write the npm packages into dist/npm", "run -A tools/npm.ts"],
     pages: ["Build the dashboard and the playground that nodes serve", "run -A tools/page.ts"],
+    reference: ["Generate docs/reference.md", "run -A tools/reference.ts"],
   },
   stress: {
     endurance: ["Use every interface at once under faults", "run -A tests/endurance/stress.ts"],

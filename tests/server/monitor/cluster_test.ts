@@ -1,9 +1,8 @@
 import { assert, assertEquals, assertMatch, assertNotMatch, assertObjectMatch } from "@std/assert";
-import { rowsOf } from "../../docs/tables.ts";
 import { Cluster } from "../../../tools/harness/cluster.ts";
 import type { ServedNode } from "../../../tools/harness/served_node.ts";
 import { until } from "../../../tools/harness/until.ts";
-import { deployed, PAGE, QUERIES, RULES } from "./deployed.ts";
+import { deployed, QUERIES, RULES } from "./deployed.ts";
 import { promtool } from "./promtool.ts";
 import { ask, put, scrape } from "./scrape.ts";
 import { needs, slow } from "../../support/needs.ts";
@@ -88,8 +87,6 @@ async function namesAgree({ follower }: Scene): Promise<void> {
   const all = (source: string, pattern: RegExp) =>
     [...source.matchAll(pattern)].map((found) => found[1]!);
   const namesIn = (source: string) => all(source, /\b((?:raftkv|process)_\w+)/g);
-  const listed = rowsOf(PAGE).flatMap(([first = ""]) => namesIn(first));
-  assertEquals(listed.toSorted(), all(text, /^# TYPE (\w+)/gm).toSorted());
   const served = new Set(namesIn(text));
   const used = namesIn(deployed("grafana.json") + deployed("alerts.yml"));
   assertEquals(used.filter((name) => !served.has(name)), []);
