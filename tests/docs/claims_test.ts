@@ -57,8 +57,9 @@ function textOf(path: string): string {
 }
 
 Deno.test("every guarantee has a test that shows it", () => {
-  const rows = rowsOf(textOf("docs/guarantees.md"));
-  const promised = rows.flatMap(([cell = ""]) => /^\*\*(.+?)\*\*/.exec(cell)?.[1] ?? []);
+  const lists = textOf("docs/guarantees.md").split("\n## ")
+    .filter((section) => /^(?:Guarantees|Watches)\n/.test(section));
+  const promised = Array.from(lists.join().matchAll(/^- \*\*([^*]+)/gm), ([, name]) => name);
   assertEquals(promised, Object.keys(GUARANTEES));
   assertShown(GUARANTEES);
 });

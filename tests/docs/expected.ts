@@ -25,23 +25,9 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
     has: "users/ada",
     prints: /^\{ name: ["']Ada["'] \}\nnull\n$/,
   },
-  { document: "docs/guides/client.md", has: '"stale"', prints: /^Welcome\n$/ },
+  { document: "docs/guides/embedding.md", has: 'kv.get("name")', prints: /^RaftKV\n$/ },
   { document: "docs/guides/embedding.md", has: "store.node.url", prints: /^Ada\n$/ },
   { document: "docs/guides/client.md", has: "kv.update(", leaves: "pool" },
-  { document: "docs/guides/client.md", has: "ifUnchanged", prints: /^mine\n$/ },
-  {
-    document: "docs/guides/client.md",
-    has: "rawJson(",
-    prints: /^\{"id":1285704473650888702,"logo":"none"\}\n$/,
-    leaves: "account/copy",
-  },
-  { document: "docs/guides/client.md", has: "maxItems", prints: /^(config\/\w+ .+\n)*$/ },
-  {
-    document: "docs/guides/client.md",
-    has: "EventPlace",
-    prints: /^reset \d+\n$/,
-    isEndless: true,
-  },
   {
     document: "docs/guides/client.md",
     has: "config.clear()",
@@ -51,17 +37,12 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
   { document: "docs/guides/client.md", has: "tenants.put(", leaves: "tenants/acme" },
   {
     document: "docs/guides/client.md",
-    has: "onInvalid",
-    prints: /^search true\nSkipped typo\n$/,
-  },
-  {
-    document: "docs/guides/client.md",
     has: "another client was faster",
     leaves: "config/db",
   },
   {
     document: "docs/guides/coordination.md",
-    has: "kv.tryLock(",
+    has: "lock.token",
     prints: /^Sending with token \d+\n$/,
   },
   { document: "docs/guides/coordination.md", has: "lock.held()", leaves: "invoices/last" },
@@ -69,18 +50,6 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
     document: "docs/guides/coordination.md",
     has: "kv.elect(",
     leaves: "cron/last-run",
-    isEndless: true,
-  },
-  {
-    document: "docs/guides/coordination.md",
-    has: "kv.observe(",
-    prints: /^(?:(?:Nobody|host-1) leads\n)+$/,
-    isEndless: true,
-  },
-  {
-    document: "docs/guides/coordination.md",
-    has: "kv.watch<",
-    prints: /^reset\n$/,
     isEndless: true,
   },
   {
@@ -96,21 +65,15 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
     leaves: "db.host",
   },
   { document: "docs/guides/deno-kv.md", has: "kv.count(", prints: /^1\n$/ },
-  { document: "docs/guides/deno-kv.md", has: "listenQueue(", prints: /^Welcome, bob\n$/ },
+  { document: "docs/guides/queues.md", has: "listenQueue(", prints: /^Welcome, bob\n$/ },
   {
     document: "docs/guides/embedding.md",
     has: "app.route(",
     prints: /^Dashboard: /,
     isEndless: true,
   },
-  {
-    document: "docs/guides/embedding.md",
-    has: "node.handler(",
-    prints: /^Dashboard: /,
-    isEndless: true,
-  },
-  { document: "docs/guides/embedding.md", has: "openMachine(bank", prints: /^70\n130\n$/ },
-  { document: "docs/guides/embedding.md", has: "openMachine(account", prints: /^89 2\n$/ },
+  { document: "docs/guides/state-machines.md", has: "openMachine(bank", prints: /^70\n130\n$/ },
+  { document: "docs/guides/state-machines.md", has: "openMachine(account", prints: /^89 2\n$/ },
   { document: "client/README.md", has: "connect(", prints: /^postgres\.internal\n$/ },
   { document: "client/denokv/README.md", has: "openKv(", prints: /^Alice\n$/ },
   { document: "sim/README.md", has: "new Cluster(", prints: /^true\n$/ },
@@ -149,7 +112,6 @@ export interface ExpectedCommand {
 /** Commands that run forever, or cannot run beside the others. */
 export const COMMANDS: readonly ExpectedCommand[] = [
   { begins: "curl -N 'http", endlessUntil: /^event: bookmark\nid: \d+\n/ },
-  { begins: "curl -N -H", endlessUntil: /^\{"type":"bookmark",/ },
   {
     begins: "deno eval '",
     endlessUntil: /^\{"type":"hello",.*\n\{"id":1,"result":\{"key":"name",/,
@@ -172,15 +134,7 @@ export const COMMANDS: readonly ExpectedCommand[] = [
     begins: "docker ",
     elsewhere: { file: "tests/deploy/scenario.ts", says: "A scenario for `compose.yaml`" },
   },
-  // They access the registry, or start a cluster on fixed ports.
-  {
-    begins: "deno install -g -A -n raftkv jsr:@raftkv/cli/main",
-    elsewhere: {
-      file: "tests/tools/packages/cli_test.ts",
-      says: "deno install -g -A -n raftkv jsr:@raftkv/cli/main",
-    },
-  },
-
+  // It starts a cluster on fixed ports.
   {
     begins: "deno run --no-prompt --allow-net",
     elsewhere: {

@@ -35,7 +35,7 @@ const HERE = {
   etcdFile: { document: IMPORT_GUIDE, has: "jq -c" },
   redis: { document: IMPORT_GUIDE, has: "redis-cli --csv EVAL" },
   denoKvServer: { document: IMPORT_GUIDE, has: "localhost:4512" },
-  machine: { document: "docs/guides/embedding.md", has: "raftkv status" },
+  machine: { document: "docs/guides/state-machines.md", has: "raftkv status" },
 } satisfies Record<string, Commands>;
 
 const MOVED_PROGRAM = {
@@ -49,7 +49,13 @@ const WAYS = "tools/harness/install/ways.ts";
 const ELSEWHERE: readonly (Commands & { readonly by: { file: string; says: string } })[] = [
   { document: "README.md", has: " --preload ", by: PRELOAD },
   { document: "docs/index.md", has: "task install", by: { file: WAYS, says: "deno task install" } },
-  { document: "docs/index.md", has: "npm install", by: { file: WAYS, says: "node main.mjs" } },
+  { document: "docs/index.md", has: "git+file", by: { file: WAYS, says: "--install-links" } },
+  {
+    document: "docs/guides/embedding.md",
+    has: "join:",
+    by: { file: "tests/server/embed/growth_test.ts", says: "Grow from one node" },
+  },
+  { document: "docs/index.md", has: "node main.mjs", by: { file: WAYS, says: "node main.mjs" } },
   { document: "docs/guides/deno-kv.md", has: " --preload ", by: PRELOAD },
   { document: "docs/guides/deno-kv.md", has: "cat > app.ts", by: MOVED_PROGRAM },
   { document: "docs/guides/deno-kv.md", has: "raftkv import", by: MOVED_PROGRAM },

@@ -32,7 +32,7 @@ export interface Example {
 
 /** The blocks of the guides, the first steps and the READMEs, except those for contributors. */
 export const SNIPPETS: readonly Snippet[] = blocksOf(TREE)
-  .filter(({ language }) => language === "ts")
+  .filter(({ language, isIgnored }) => language === "ts" && !isIgnored)
   .filter(({ document }) => /^docs\/(?:guides\/|index)|README\.md$/.test(document))
   .filter(({ document }) => !document.startsWith("tests/"))
   .map((block) => ({ ...block, file: block.place.replaceAll(/\W/g, "_") }));

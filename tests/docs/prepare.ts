@@ -14,9 +14,6 @@ export interface Ground {
 
 /** Small exports of other stores. */
 const EXPORTS: Readonly<Record<string, string>> = {
-  "etcd.json": '{"header":{"cluster_id":1,"revision":2},"kvs":[{"key":"ZGIvaG9zdA==",' +
-    '"create_revision":2,"mod_revision":2,"version":1,"value":"cGc="}],"count":1}\n',
-  "consul.json": '[\n\t{\n\t\t"key": "db/host",\n\t\t"flags": 0,\n\t\t"value": "cGc="\n\t}\n]\n',
   "redis.csv": '"db/host","pg"\n',
   ".env": "DB_HOST=pg\n",
 };

@@ -7,7 +7,7 @@ import { describeCommand, describeProgram } from "../../cli/terminal/help.ts";
 /** Returns the reference as Markdown. */
 export async function cliPage(): Promise<string> {
   const sections = [
-    "# All commands",
+    "# Help of commands",
     "This page has the `--help` of every command. [Command line](docs/command-line.md) has their conventions.",
     block(await describeProgram()),
   ];

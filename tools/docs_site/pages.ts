@@ -19,15 +19,17 @@ export interface Group {
 
 /** The pages of the manual, in the order of the sidebar and of the README's list. */
 export const GROUPS: readonly Group[] = [
-  { text: "Start", pages: ["docs/index.md", "docs/guarantees.md"] },
+  { text: "Start", pages: ["docs/index.md", "docs/concepts.md", "docs/guarantees.md"] },
   {
     text: "Build",
     pages: [
       "docs/guides/client.md",
       "docs/guides/coordination.md",
       "docs/guides/deno-kv.md",
+      "docs/guides/queues.md",
       "docs/guides/etcd.md",
       "docs/guides/embedding.md",
+      "docs/guides/state-machines.md",
       "docs/guides/import-export.md",
       "docs/dashboard.md",
     ],
@@ -46,10 +48,16 @@ export const GROUPS: readonly Group[] = [
   },
   {
     text: "Reference",
-    pages: ["docs/http.md", "docs/websocket.md", "docs/command-line.md", "docs/configuration.md"],
+    pages: [
+      "docs/http.md",
+      "docs/websocket.md",
+      "docs/command-line.md",
+      "docs/configuration.md",
+      "docs/reference.md",
+    ],
     generated: [
-      { text: "All commands", link: "/commands" },
-      { text: "All routes and errors", link: "/openapi.html", target: "_self" },
+      { text: "Help of commands", link: "/commands" },
+      { text: "OpenAPI", link: "/openapi.html", target: "_self" },
       { text: "TypeScript API", link: "/reference/index.html", target: "_self" },
     ],
   },

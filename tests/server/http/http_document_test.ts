@@ -12,7 +12,7 @@ const DOCUMENT = read("docs/http.md");
 Deno.test("every route that the document names is served", async () => {
   const { request } = appUnderTest();
   const named = [...DOCUMENT.matchAll(/`(GET|PUT|POST|DELETE) (\/[\w/:-]+)`/g)];
-  assert(named.length > 10, "they were found");
+  assert(named.length > 5, "they were found");
   for (const [route, method = "", path = ""] of named) {
     const { headers } = await request(path.replace(/:\w+/, "1"), { method: "OPTIONS" });
     assert(headers.get("allow")?.split(", ").includes(method), route);

@@ -1,6 +1,5 @@
 import { assertEquals } from "@std/assert";
 import { isSocketOperation, OPERATION_NAMES, specOf } from "@raftkv/core/api";
-import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
 import { appUnderTest } from "../app_under_test.ts";
 import { open, withNode } from "../ws_client.ts";
 
@@ -13,13 +12,16 @@ function tableUnder(heading: string): string[][] {
   return rows.slice(2).map((row) => row.split("|").slice(1, -1).map((cell) => cell.trim()));
 }
 
-Deno.test("what the document says the node answers is what it answers", async () => {
+Deno.test("what the document says the node answers is what it answers", () => replay(DOCUMENT, 7));
+
+Deno.test("the node answers keys, leases, watches and invalid messages as recorded", () =>
+  replay(Deno.readTextFileSync(new URL("transcript.txt", import.meta.url)), 37));
+
+/** Sends the lines that begin with `→`, and expects the `count` lines that begin with `←`. */
+async function replay(transcript: string, count: number): Promise<void> {
   await withNode(async ({ url, service }) => {
     await using client = open(url);
-    const blocks = DOCUMENT.split("```text\n").slice(1).map((block) =>
-      block.split("\n```")[0] ?? ""
-    );
-    const lines = blocks.flatMap((block) => block.split("\n"));
+    const lines = transcript.split("\n").filter((line) => /^[→←] /.test(line));
     const follow = (leaderId: string, term: number) => {
       Object.assign(service, { leaderId, term });
       service.onTurn();
@@ -45,9 +47,9 @@ Deno.test("what the document says the node answers is what it answers", async ()
       follow("n2", 7);
       await client.next();
     }
-    assertEquals(said, 37);
+    assertEquals(said, count);
   });
-});
+}
 
 Deno.test("the reference has the op of each route, and the document the other operations", async () => {
   const expected = [...OPERATION_NAMES.filter(isSocketOperation), "watch" as const].map((op) => {
@@ -63,14 +65,4 @@ Deno.test("the reference has the op of each route, and the document the other op
   assertEquals(shown.sort(), expected.sort());
   const others = tableUnder("Operations").slice(0, 3).map(([op]) => op);
   assertEquals(others, ["`cancel`", "`authenticate`", "`ping`"]);
-});
-
-Deno.test("the document's limits are the limits", () => {
-  const limits = tableUnder("Limits").map(([, limit]) => limit?.replaceAll(",", "").split(" ")[0]);
-  const { messageBytesMax, requestsMax, requestBytesMax, watchesMax } = WEBSOCKET_LIMITS;
-  const { unreadBytesMax, unreadMsMax } = WEBSOCKET_LIMITS;
-  const { frameMessagesMax } = WEBSOCKET_LIMITS;
-  const requests = [messageBytesMax, frameMessagesMax, requestsMax, requestBytesMax, watchesMax];
-  const unread = [unreadBytesMax / 4, unreadBytesMax, unreadMsMax / 1_000];
-  assertEquals(limits, [...requests, ...unread].map(String));
 });

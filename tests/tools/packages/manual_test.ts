@@ -1,15 +1,16 @@
-import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { assertArrayIncludes, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { V8_FLAGS } from "../../../cli/program.ts";
 import project from "../../../deno.json" with { type: "json" };
-import { read } from "../../../tools/harness/checkout.ts";
+import { read, readBlocks } from "../../../tools/harness/checkout.ts";
 import { WAYS } from "../../../tools/harness/install/ways.ts";
 import { planRelease } from "../../../tools/release/plan.ts";
 import { readTree } from "../../../tools/tidy/tree.ts";
 
-Deno.test("the manual shows the lines that the long tests run", () => {
-  for (const line of WAYS.flatMap(({ lines }) => lines)) {
-    assertStringIncludes(read("docs/index.md"), line);
-  }
+Deno.test("the long tests run the lines with which the manual installs", () => {
+  const shown = readBlocks("docs/index.md").flatMap((block) => block.split("\n"))
+    .filter((line) => line.includes(" install"));
+  assertEquals(shown.length, 3);
+  assertArrayIncludes(WAYS.flatMap(({ lines }) => lines), shown);
 });
 
 Deno.test("each package has a README with a snippet, and without relative links", () => {

@@ -1,4 +1,4 @@
-// The ways to install RaftKV, with the lines that docs/index.md shows.
+// The ways to install RaftKV. docs/index.md shows the usual ones.
 
 import project from "../../../deno.json" with { type: "json" };
 import { CLIENT, EMBEDDED } from "./programs.ts";
