@@ -22,7 +22,7 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
   { document: "docs/index.md", has: 'kv.get("db.host")', prints: /^postgres\.internal\n$/ },
   {
     document: "docs/guides/client.md",
-    has: "users/ada",
+    has: "authors/ada",
     prints: /^\{ name: ["']Ada["'] \}\nnull\n$/,
   },
   { document: "docs/guides/embedding.md", has: 'kv.get("name")', prints: /^RaftKV\n$/ },

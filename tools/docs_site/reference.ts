@@ -68,7 +68,7 @@ function errorCodes(): readonly Part[] {
     codes.map(errorLine),
     "The TypeScript client adds these codes:",
     Object.entries(CLIENT_ERRORS).map(([code, text]) => `- \`${code}\`: ${text}`),
-    "`raftkv --json` also has codes for failures of a command itself, such as " +
+    "With `--json`, commands also have codes for their own failures, such as " +
     "`file_not_readable`. Their message gives the cause.",
   ];
 }
