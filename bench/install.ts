@@ -1,4 +1,4 @@
-// Measures each way of docs/index.md: `deno task bench install`.
+// Measures each way to install: `deno task bench install`.
 
 import { buildSources, follow } from "../tools/harness/install/trial.ts";
 import { WAYS } from "../tools/harness/install/ways.ts";

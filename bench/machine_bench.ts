@@ -1,6 +1,10 @@
 // The CPU time of a machine's default snapshot, as a multiple of the time for the bytes of its JSON.
 //
 // Run it with `deno run -A bench/machine_bench.ts`.
+//
+// On two shared cores of an AMD EPYC, the multiple is 1.4 for documents and numbers, 2.0 for one
+// dictionary, and 4.5 (0.2 s) for 300,000 small objects. Those cost most, because the node checks
+// each for getters, symbol keys and a second reference.
 
 import process from "node:process";
 import { defineStateMachine } from "@raftkv/embed";

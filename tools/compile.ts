@@ -1,6 +1,10 @@
 // Builds the command line as one binary: `deno task build binary`. The input is the bundle: the program
 // and the modules that it loads. `deno compile cli/main.ts` would include every package of the lock
 // file, ten times as much.
+//
+// By Deno's source, a binary does not raise the soft limit of open files. It also fixes the flags
+// of V8 and `OTEL_DENO` when it is built. Without a code cache it starts more slowly than the
+// bundle.
 
 import { parseArgs } from "@std/cli/parse-args";
 import { relative, resolve } from "node:path";

@@ -1,4 +1,7 @@
 // Builds the packages for npm: `deno task build npm`. It publishes nothing.
+//
+// The package.json in the root only lets npm run the command line from a git URL. It names Deno as
+// a peer dependency, which npm installs and Deno ignores.
 
 import { parseArgs } from "@std/cli/parse-args";
 import { cpSync } from "node:fs";

@@ -1,4 +1,21 @@
 // Releases all packages on JSR, each after those that it imports: `deno task release`.
+//
+// To make a release:
+//
+// 1. Set the version in each package's deno.json, the root's `imports`, package.json,
+//    core/api/release.ts and docs/index.md. For the first release, also replace "not published" in
+//    the READMEs and the manual by the lines for JSR in tools/harness/install/ways.ts.
+// 2. Run `deno install --frozen=false`, and the tasks `build pages`, `stress long`, `stress
+//    mutants` and `stress endurance --minutes 30`. Commit the result.
+// 3. Set `JSR_URL` to the registry's URL, and run this task. It tests everything with the real
+//    `@std`, and publishes only with `--publish`. `--resume` continues an interrupted release.
+// 4. Run `deno task build npm` and `npm publish`. `deno task build archives` writes the binaries.
+// 5. Add the commit and its cluster version to tests/compat/release.ts, and run `deno task record`.
+//    Move the names in tests/compat/promised/unreleased/ to the release's folder, and list its
+//    flags there in command_lines.txt. Failing tests then ask for the remaining records.
+//
+// A registry shows the README of each package, so those have no relative links. That of
+// `@raftkv/raftkv` is in tools/release/.
 
 import { parseArgs } from "@std/cli/parse-args";
 import { cpSync } from "node:fs";

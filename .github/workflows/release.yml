@@ -1,5 +1,6 @@
 # Publishes the archives, the image and the JSR packages of a tag, once all checks have passed.
-# CONTRIBUTING.md lists the variables that it needs.
+# It needs two variables of the repository: JSR_URL, and IMAGE, the image's full name on GitHub.
+# Link each JSR package to the repository, so that no token is needed. npm is published by hand.
 name: Release
 
 on:

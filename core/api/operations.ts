@@ -5,6 +5,27 @@
 // Deno writes the type declarations of a package without type inference: there a constant inside
 // the table would become `any`, a spread would be dropped, and a doc comment of several lines
 // would break its field.
+//
+// Separate declarations would drift apart. A schema library cannot hold the table, because `core/`
+// and `client/` import no package. So every client bundle contains the table, and the node keeps
+// its own validators, which tests compare with it.
+//
+// To add an operation, follow `history` for a read, or `increment` for a write:
+//
+// 1. Add a row to the file of its subject in `operations/`. Give a nested object a name in the
+//    shapes of that file. With `header: "Idempotent"`, the client can retry a write safely.
+// 2. Export `operation(name, …)` under the same name from a module that server/operations/routes.ts
+//    lists. `fields` has a validator with a description for each field. `failures` lists the error
+//    codes beyond those of common fields. `call` returns a `readCall`, `writeCall` or `txnCall`.
+// 3. In client/client.ts, declare the method in `Client` with an example, and add it to
+//    `plainMethods`. Leave `Kv` as it is, since users implement that interface.
+// 4. Add its most expensive request to bench/isolation/cases.ts. In tests/server/, add values of
+//    required fields to sample_requests.ts, invalid values to model/faults.ts, and a write to
+//    operations/idempotency_test.ts. model/api_model_test.ts must provoke each of its `failures`.
+// 5. Test what it does in tests/client/operations_test.ts, and run `deno task build reference`.
+//
+// A write that no transaction can express also needs a command: see
+// core/kv/commands/command_table.ts.
 
 import { ACCESS_OPERATIONS, ACCESS_SHAPES, type Right } from "./operations/access.ts";
 import { CLUSTER_OPERATIONS, CLUSTER_SHAPES } from "./operations/cluster.ts";

@@ -8,6 +8,11 @@
 // 5n, 42                    1505(5n), 21c045(42)        Deno's bytes in hex, then the number
 // false, true               false, true
 // ```
+//
+// A keyspace of its own would need its own history, roles, exports and pages. The price of sharing
+// one is a translation, which slows lists. Programs do not see keys of another form in their
+// folder, except through `count` and `deletePrefix`. A path may exceed the native API's limit on
+// keys; only Deno KV can then address it individually.
 
 import { isDatabaseName } from "../api/database_name.ts";
 import { fromHex, toHex } from "../bytes.ts";

@@ -1,4 +1,7 @@
 // Makes a serialized value readable for another runtime than the one that wrote it.
+//
+// Node still reads no host object of Deno, and before version 24 no `Float16Array`. A value that
+// reaches `Deno.openKv` through `raftkv proxy` keeps Node's forms.
 
 import { DecodeError } from "../codec/decode_error.ts";
 import { isPrimitive, type Token } from "./token.ts";

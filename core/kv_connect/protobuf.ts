@@ -1,4 +1,6 @@
 // The part of Protocol Buffers (proto3) that KV Connect uses: integers, bytes and messages.
+//
+// It is our own, because `core/` and the clients import no package.
 
 import { ByteReader } from "../codec/byte_reader.ts";
 import { ByteSlab } from "../codec/byte_slab.ts";

@@ -1,5 +1,10 @@
 // Tracks which part of a node's state is durable, being written, or waiting for the next batch. One
 // batch is written at a time, and all changes meanwhile form the next one (group commit).
+//
+// The core decides which messages wait for a batch (`outbox.ts`). If the event loop decided, one
+// forgotten case could lose a vote. With several batches in flight, each message would also have to
+// track the batch that it depends on. One batch needs neither a timer nor a setting, but does not
+// fully use a disk that benefits from a deep queue.
 
 import { invariant } from "../assert.ts";
 import {

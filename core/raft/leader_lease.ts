@@ -1,6 +1,23 @@
 // Leader leases, which are off by default. A voter that answers a heartbeat votes for no other node
 // for an election timeout. A leader with a quorum of such responses serves reads without asking
-// again. `docs/architecture.md` explains the rules and what they assume of clocks.
+// again. Rules Q-7 to Q-11 list the exceptions.
+//
+// Check-quorum alone is no lease. The leader's timer starts when responses arrive, but the voters'
+// timers start earlier, and a voter that restarts or changes its term forgets its leader. So each
+// voter states its promise, and the leader counts on it until:
+//
+//     sent at + min(promised, own electionTimeoutMsMin) - leaseDriftMs
+//
+// Members with different settings may therefore get no lease, but serve no stale read. Leases
+// assume:
+//
+// 1. Two monotonic clocks drift apart by at most `leaseDriftMs` within `electionTimeoutMsMin`.
+//    Quartz drifts by 0.02 % and NTP slews by 0.05 %, so 100 ms is ample for a second.
+// 2. The monotonic clock keeps running. It does while a process is paused, but not while its
+//    machine is suspended or migrated. `checkClockDrift` is a safeguard against that, and no
+//    guarantee.
+// 3. A voter that restarts with leases off or a shorter timeout stays down for its old
+//    `electionTimeoutMsMin`, since it forgets its promise.
 
 import { quorumValue } from "./quorum.ts";
 import type { HeartbeatResponse } from "./message.ts";

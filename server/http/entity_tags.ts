@@ -1,4 +1,6 @@
 // Evaluates the conditions of a `GET` (RFC 9110, section 13.1) in linear time.
+//
+// `ifMatch` and `ifNoneMatch` of `@std/http` take quadratic time for a header with many spaces.
 
 import type { ApiContext } from "./context.ts";
 

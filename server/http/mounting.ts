@@ -1,4 +1,8 @@
 // Serves the app of a node under a path of another server: in a Hono app, or as a plain handler.
+//
+// Hono's `mount` passes on a copy of each request without the prefix. The dashboard and
+// `Deno.openKv` then need a final slash in their URL, and clients fall back from WebSockets to
+// HTTP. `route` has neither drawback.
 
 import type { Hono, HonoRequest } from "hono";
 import type { RouterRoute } from "hono/types";

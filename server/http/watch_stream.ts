@@ -2,6 +2,9 @@
 // with bookmarks while nothing changes.
 //
 // The client pulls the stream. If the next revision was compacted meanwhile, the stream says so and ends.
+//
+// `ServerSentEventStream` of `@std/http` accepts messages before the client has read the last one,
+// so a slow client would cost megabytes.
 
 import { ApiError } from "@raftkv/core/api";
 import type { Caller } from "@raftkv/core/kv";

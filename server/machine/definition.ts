@@ -1,4 +1,8 @@
 // The functions with which a program defines a state machine of its own.
+//
+// A node trusts a program that defines both `snapshot` and `restore`, and still reads the default
+// snapshots from before. With only one of them, JSON stands in for the other, and the state must
+// come back equal.
 
 /** The position, time and version of a command. They are the same on every node. */
 export interface ApplyContext {

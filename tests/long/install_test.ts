@@ -1,4 +1,4 @@
-// Each way of docs/index.md: in an empty home with a space in its path, without a terminal.
+// Each way to install: in an empty home with a space in its path, without a terminal.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { V8_FLAGS } from "../../cli/program.ts";

@@ -1,4 +1,7 @@
 // The licence notices of the packages in a bundle.
+//
+// The bundle ends with them. `licenses.txt` repeats them in dist/, the npm package, the archives
+// and the image. The binary and the image also contain Deno, whose components they do not list.
 
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";

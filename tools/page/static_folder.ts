@@ -1,4 +1,6 @@
 // The playground as a folder of static files.
+//
+// Hono serves it, because `serveDir` of the stand-in for `@std/http` does not load.
 
 import { join } from "node:path";
 import { Hono } from "hono";

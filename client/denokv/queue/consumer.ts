@@ -1,5 +1,7 @@
 // One call of `listenQueue`: claims due messages while it has room, and sleeps until the signal key
 // changes or the next message is due.
+//
+// An idle consumer notices messages that a rollback brings back only at the next `enqueue`.
 
 import { KvError } from "@raftkv/client";
 import { backoffMs, onAbort } from "@raftkv/client/kv-connect";

@@ -1,5 +1,10 @@
 // Decides who may do what, for every interface. The decision never looks at records, so a denial
 // cannot tell whether a key exists.
+//
+// A write is authorized twice. The receiving node checks it, so that strangers cannot fill the log.
+// The store checks it again when it applies the entry, so that it cannot overtake a revocation. A
+// node may be behind, so it refuses a token only after a linearizable read. Roles and tokens are a
+// table of the state instead of keys, so that no range, watch or export reaches them.
 
 import type { Right } from "../../api/operations/access.ts";
 import type { Operation, TxnRequest } from "../commands/operation.ts";

@@ -1,4 +1,24 @@
 // The table of commands: one row for each kind. `command_row.ts` explains the columns.
+//
+// An older release skips a command that it does not know, and its state would then differ. So a
+// node proposes a command only once the cluster has the version that its row names. To add a
+// command:
+//
+// 1. Declare its type in `command.ts`, as a `LeaderCommand` if no client may send it. Export it
+//    from core/kv/mod.ts, and list it in tests/compat/promised/unreleased/names.txt.
+// 2. Add its row, with the next tag. If the last version in core/versions.ts is released, add a new
+//    one, and name that in docs/upgrading.md and transport/PROTOCOL.md.
+// 3. Run `deno task check types`. The compiler asks for its effect, permissions and description in
+//    sim/history/, and for a client that sends it in sim/workload/. That changes the run of every
+//    seed.
+// 4. If it adds a field to the state, write the field in core/kv/snapshot/ from that version on.
+// 5. Run tests/core/kv/command_table_test.ts, and tests/sim/kv_run_test.ts, which compares the
+//    command with the model under faults.
+//
+// Clients reach a command through an operation (core/api/operations.ts), such as `raiseRevision`.
+// For a new operation within a transaction, add its kind to `operation.ts` and its version to
+// `part_versions.ts`. Then follow `increment` through the codecs, `apply/`, `authorize.ts` and the
+// model.
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";

@@ -7,6 +7,12 @@
 //
 // Tokens and the audit need the date. The command `set_time` sets it by the clocks of a quorum, and
 // replicated time advances it.
+//
+// The leader's date alone would let one wrong clock delete keys. A date that can only increase
+// would never recover after a majority of clocks ran ahead. `set_time` expires only the deadlines
+// that were set before the leader asked for the clocks, so a reading from before a correction
+// cannot expire a later key. A key outlives its deadline by a heartbeat and a round trip. With one
+// of three members down, the slower of the other two clocks decides.
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";

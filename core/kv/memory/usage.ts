@@ -1,5 +1,8 @@
 // Counts the memory of a state in constant time. The result depends on the log alone: a replica that
 // restored a snapshot counts the same as one that applied every entry.
+//
+// The resident size would not do: it depends on the garbage collector, so no two nodes would agree
+// that the store is full.
 
 import type { KvState } from "../state.ts";
 import { OVERHEAD_BYTES } from "./overhead.ts";

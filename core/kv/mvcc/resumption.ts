@@ -7,6 +7,10 @@
 //
 // Go's client resumes a watch that has had no event *at* the revision of its creation, which may have
 // changed a watched key. The events of that first revision are rebuilt from their traces.
+//
+// There is no proof across a compaction that a client asked for, a restore, a recovery or an import
+// of revisions. It may also fail for a prefix or an absent key among thousands of deleted ones, and
+// for a first event whose `prev_kv` is compacted.
 
 import { STEP_WORK, type Steps, workOfBytes } from "../../steps.ts";
 import { type Key, keyAfter } from "../records/key.ts";

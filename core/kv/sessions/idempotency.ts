@@ -3,6 +3,12 @@
 // expiry is therefore part of the API.
 //
 // Keys expire in the order of their first execution. A repetition does not renew them.
+//
+// Sessions need a round trip and state in the client, while a script or a webhook has only a
+// message id. A table in one node or a proxy would be lost with it, just when clients retry.
+// Refusals that depend on the state are cached too: otherwise one copy could be refused, and a
+// later one take effect. Keys with a timestamp could tell new from forgotten, but would rely on the
+// client's clock. A full table takes about 90 MiB.
 
 import type { ByteWriter } from "../../codec/byte_writer.ts";
 import { LIMITS } from "../../limits.ts";

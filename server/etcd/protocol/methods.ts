@@ -1,4 +1,12 @@
 // The methods of etcd's API: their messages, and their paths in gRPC and in the gateway.
+//
+// To add a method:
+//
+// 1. Add a row to `METHODS`, and remove its hint from `INSTEAD`.
+// 2. Run `deno task check types`. The compiler asks for its messages in `schema.ts`, with the field
+//    numbers of etcd's `.proto`. It also asks for the method in the file of its service, and for
+//    its most expensive request in bench/isolation/etcd_cases.ts.
+// 3. List it in docs/guides/etcd.md, and test it in tests/server/etcd/.
 
 import type { MessageName } from "./schema.ts";
 

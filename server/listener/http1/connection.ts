@@ -1,4 +1,7 @@
 // Serves HTTP/1.1 on one connection.
+//
+// Pipelined requests are handled one at a time. `Upgrade: h2c`, which RFC 9113 deprecates, is
+// ignored. A body that is announced as too large gets 413 instead of `100 Continue`.
 
 import { ApiError } from "@raftkv/core/api";
 import { cancelBody, failureResponse, type HttpResponse } from "../message.ts";

@@ -1,4 +1,8 @@
 // The metrics of a node. Where etcd has the same one, the name differs only in its first word.
+//
+// To add a metric, call `metric` in the function of its subject, and run `deno task build
+// reference`. A name that ends in `_total` is a counter, one in `_duration_seconds` a histogram,
+// and any other a gauge. Keep a new count or histogram in `Monitor`.
 
 import { sizeBytesOf } from "../../monitor/disk_gauge.ts";
 import { diskBoundBytesOf } from "./host_status.ts";

@@ -1,5 +1,5 @@
 // The procedures that change the release of the program: "Upgrade a state machine" in
-// docs/guides/embedding.md.
+// docs/guides/state-machines.md.
 
 import { shutDown } from "../operator/repair.ts";
 import type { Job, Procedure } from "../operator/operator.ts";

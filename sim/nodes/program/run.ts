@@ -116,7 +116,7 @@ class Run {
     return books;
   }
 
-  /** Follows "A lost state" in docs/guides/embedding.md, after a storm of faults without procedures. */
+  /** Follows "Snapshots" in docs/guides/state-machines.md, after a storm of faults without procedures. */
   async #loseStateAndCorrect(payments: Payments, stormMs: number): Promise<void> {
     const site = this.#site;
     payments.hasRefunds = true;
