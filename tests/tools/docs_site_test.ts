@@ -33,13 +33,13 @@ Deno.test("the site has the help of every command", async () => {
   }
 });
 
-Deno.test("links between pages stay, and those to anything else become their text", () => {
+Deno.test("links between pages stay, and those to anything else become their text and path", () => {
   const page = (markdown: string) => pageOf("docs/guides/coordination.md", markdown);
   assertEquals(
     page("[a](client.md#b) and [c](../http.md)"),
     "[a](client.md#b) and [c](../http.md)",
   );
-  assertEquals(page("[code](../../core/mod.ts)"), "code");
+  assertEquals(page("[code](../../core/mod.ts)"), "code (`core/mod.ts`)");
   assertEquals(
     page("[there](https://raft.github.io) [here](#top)"),
     "[there](https://raft.github.io) [here](#top)",

@@ -44,6 +44,8 @@ export const GROUPS: readonly Group[] = [
       "docs/monitoring.md",
       "docs/backup.md",
       "docs/operations.md",
+      "docs/upgrading.md",
+      "docs/troubleshooting.md",
     ],
   },
   {
@@ -79,8 +81,8 @@ export function titleOf(markdown: string): string {
 }
 
 /**
- * A document as the site shows it: a link to a file that is no page of the site is left as its
- * text, since it would lead nowhere there.
+ * A document as the site shows it: a link to a file that is no page of the site becomes its text
+ * and its path, since it would lead nowhere there.
  *
  * @param path The path of the document in the repository.
  */
@@ -90,6 +92,7 @@ export function pageOf(path: string, markdown: string): string {
     if (/^(?:[a-z]+:|#)/.test(target)) return link;
     const [file = ""] = target.split("#");
     const resolved = new URL(file, `file:///${path}`).pathname.slice(1);
-    return pages.has(resolved) || resolved.startsWith("docs/images/") ? link : text;
+    const isOnSite = pages.has(resolved) || resolved.startsWith("docs/images/");
+    return isOnSite ? link : `${text} (\`${resolved}\`)`;
   });
 }
