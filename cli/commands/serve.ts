@@ -88,6 +88,25 @@ async function stay(
   return exitCode;
 }
 
+/** Whether the process must leave the data directory to another command, such as `raftkv recover`. */
+function isPaused({ flags, context }: Invocation): boolean {
+  const flag = flags.get("pause");
+  const text = flag ?? context.env("RAFTKV_PAUSE") ?? "off";
+  if (text === "on" || text === "off") return text === "on";
+  const source = flag === undefined ? "RAFTKV_PAUSE" : "--pause";
+  throw new UsageError(`${source}: Expected on or off: "${text}"`);
+}
+
+/** Keeps a container running without a node, until the process is asked to stop. */
+async function pause({ output }: World, stopped: Promise<unknown>): Promise<ExitCode> {
+  await waitForReader(output.result({
+    json: { event: "paused" },
+    text: "paused; to run the node, start it without --pause and RAFTKV_PAUSE",
+  }));
+  await stopped;
+  return EXIT.ok;
+}
+
 const READER_MS_MAX = 2_000;
 
 /** Waits a limited time for a write, so that a reader that hangs cannot keep the process alive. */
@@ -122,6 +141,12 @@ async function serveFlags(): Promise<readonly Flag[]> {
       summary:
         "after exit codes 2 and 5 to 8, wait to be stopped; for container engines that always restart",
     },
+    {
+      name: "pause",
+      value: "VALUE",
+      summary:
+        "on: start no node and wait to be stopped, to repair a container's data (default: RAFTKV_PAUSE)",
+    },
   ];
 }
 
@@ -136,6 +161,7 @@ async function serve(invocation: Invocation): Promise<ExitCode> {
   if (isSupervised) inputEnd(invocation).then(() => stop.resolve("stop"));
   let sources: ConfigSources | null = null;
   try {
+    if (isPaused(invocation)) return await pause(invocation, stop.promise);
     // Only a process with all permissions may read the limits of its cgroup's parents.
     const memory = await findMemory();
     invocation.context.giveUpPermissions?.({ measuresDisk: true });

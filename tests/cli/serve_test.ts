@@ -8,6 +8,7 @@ import { openStore } from "@raftkv/storage";
 import { batchOf, entriesOf } from "../../storage/testing/fixtures.ts";
 import { Ports } from "../../tools/harness/ports.ts";
 import { runOrThrow } from "../../tools/harness/run.ts";
+import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { FakeSurroundings, type Given, raftkv } from "./fake_surroundings.ts";
 import { needs } from "../support/needs.ts";
 
@@ -235,6 +236,23 @@ Deno.test("told to stay, a node that a restart may help ends", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const args = ["serve", "--data", ":memory:", "--listen", `127.0.0.1:${listener.addr.port}`];
   assertEquals((await raftkv([...args, "--stay"])).code, 1);
+});
+
+Deno.test("a paused node leaves its directory alone, and waits to be stopped", async () => {
+  using directory = new TemporaryDirectory();
+  const args = ["serve", "--data", directory.path, "--listen", "127.0.0.1:0"];
+  const cases = [[[], "on"], [["--pause", "on"], "off"]] as const;
+  for (const [flags, RAFTKV_PAUSE] of cases) {
+    const surroundings = new FakeSurroundings([...args, ...flags], { env: { RAFTKV_PAUSE } });
+    const code = run(surroundings);
+    const outcome = await shown(surroundings, /(paused|started)/);
+    surroundings.stop("terminate");
+    assertEquals([await code, outcome, surroundings.stderr.text], [0, "paused", ""]);
+    assertEquals([...Deno.readDirSync(directory.path)], []);
+  }
+  const wrong = await raftkv(args, { env: { RAFTKV_PAUSE: "soon" } });
+  assertEquals(wrong.code, 2);
+  assertMatch(wrong.stderr, /RAFTKV_PAUSE: Expected on or off: "soon"/);
 });
 
 Deno.test("a damaged member of a cluster serves, and says what it waits for", async () => {
