@@ -1,7 +1,7 @@
 // The settings of heartbeats and election timeouts.
 
 import { ADAPTIVE_TIMING, DEFAULT_TIMING, type RaftTiming } from "@raftkv/core/raft";
-import { ConfigError, milliseconds, type SettingReader } from "./config_sources.ts";
+import { ConfigError, milliseconds, type Setting, type SettingReader } from "./config_sources.ts";
 
 /** The timeouts of a node. */
 export interface TimingConfig {
@@ -15,8 +15,8 @@ export interface TimingConfig {
 export function readTimingConfig(reader: SettingReader): TimingConfig {
   const leaseDriftMs = reader.read(TIMING_SETTINGS.leaseDriftMs);
   const heartbeatMs = reader.read(TIMING_SETTINGS.heartbeatMs);
-  const min = reader.read(TIMING_SETTINGS.electionTimeoutMsMin);
-  const max = reader.read(TIMING_SETTINGS.electionTimeoutMsMax);
+  const min = fixedMsOf(reader.read(TIMING_SETTINGS.electionTimeoutMsMin));
+  const max = fixedMsOf(reader.read(TIMING_SETTINGS.electionTimeoutMsMax));
   const timing = {
     ...(leaseDriftMs === null ? {} : { leaseDriftMs }),
     heartbeatMs: heartbeatMs ?? DEFAULT_TIMING.heartbeatMs,
@@ -24,6 +24,10 @@ export function readTimingConfig(reader: SettingReader): TimingConfig {
     electionTimeoutMsMax: max ?? DEFAULT_TIMING.electionTimeoutMsMax,
   };
   return min === null && max === null ? { timing } : { timing, isTimeoutExplicit: true };
+}
+
+function fixedMsOf(timeout: number | "adaptive" | null): number | null {
+  return timeout === "adaptive" ? null : timeout;
 }
 
 /** Returns the timeouts with which a node runs. Only with the default ones does it suspect a leader early. */
@@ -63,19 +67,29 @@ export function checkTiming(timing: RaftTiming, reader: SettingReader): void {
   }
 }
 
+/** Creates the setting of an election timeout. Its default has a name, since no number acts like it. */
+function electionTimeout(name: string, meaning: string): Setting<number | "adaptive"> {
+  const fixed = milliseconds(name, meaning);
+  return {
+    ...fixed,
+    expected: `${fixed.expected}, or adaptive`,
+    parse: (text) => text === "adaptive" ? text : fixed.parse(text),
+  };
+}
+
 /** The settings. */
 export const TIMING_SETTINGS = {
   heartbeatMs: milliseconds(
     "heartbeat-ms",
     `interval of the leader's heartbeats (default ${DEFAULT_TIMING.heartbeatMs})`,
   ),
-  electionTimeoutMsMin: milliseconds(
+  electionTimeoutMsMin: electionTimeout(
     "election-timeout-ms-min",
-    `shortest election timeout (default ${DEFAULT_TIMING.electionTimeoutMsMin})`,
+    `shortest election timeout (default adaptive: at most ${DEFAULT_TIMING.electionTimeoutMsMin})`,
   ),
-  electionTimeoutMsMax: milliseconds(
+  electionTimeoutMsMax: electionTimeout(
     "election-timeout-ms-max",
-    `longest election timeout (default ${DEFAULT_TIMING.electionTimeoutMsMax})`,
+    `longest election timeout (default adaptive: at most ${DEFAULT_TIMING.electionTimeoutMsMax})`,
   ),
   leaseDriftMs: milliseconds(
     "lease-drift-ms",

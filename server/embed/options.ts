@@ -68,11 +68,12 @@ export interface OpenOptions {
   /** The interval of the leader's heartbeats in milliseconds; 100 if not given. */
   readonly heartbeatMs?: number;
   /**
-   * The shortest time without a leader before an election, in milliseconds; 1,000 if not given. It
-   * must be at least three heartbeats. If either timeout is given, a follower always waits for it.
+   * The shortest time without a leader before an election, in milliseconds; at least three heartbeats.
+   * By default it is adaptive, and at most 1,000. If either timeout is given, a follower always waits
+   * for it.
    */
   readonly electionTimeoutMsMin?: number;
-  /** The longest time without a leader before an election, in milliseconds; 2,000 if not given. */
+  /** The longest time without a leader before an election, in milliseconds; by default at most 2,000. */
   readonly electionTimeoutMsMax?: number;
   /** The largest drift of clocks within an election timeout, in milliseconds. It turns lease reads on. */
   readonly leaseDriftMs?: number;

@@ -16,3 +16,10 @@ Deno.test("a node suspects its leader early only if nobody has set an election t
   const suspicions = configs.map((config) => timingOf(config).suspicionMsMin);
   assertEquals(suspicions, [500, 500, undefined, undefined, undefined]);
 });
+
+Deno.test("election timeouts that are set to their listed default change nothing", () => {
+  const flags = { "election-timeout-ms-min": "adaptive", "election-timeout-ms-max": "adaptive" };
+  assertEquals(configOf(flags), configOf({}));
+  const env = { RAFTKV_ELECTION_TIMEOUT_MS_MIN: "1500" };
+  assertEquals(loadNodeConfig({ flags, env, file: null }), configOf({}));
+});
