@@ -21,6 +21,12 @@ import { hashOf, TOKEN_PREFIX } from "./tokens.ts";
 /** The tokens that a node knows from its own settings. */
 export type GuardCredentials = Pick<Credentials, "vouched" | "hasRootToken">;
 
+/**
+ * The credential of every short number, which a program under `raftkv lock` finds in RAFTKV_TOKEN. It
+ * matches no access token, since those have at least 16 characters.
+ */
+const FENCING_TOKEN = hashOf("0");
+
 /** The checks of one node. */
 export class Guard {
   readonly #source: AuthSource;
@@ -74,7 +80,8 @@ export class Guard {
     let hash = this.#hashes.get(token);
     if (hash === undefined) {
       if (this.#hashes.size === HASHES_MAX) this.#hashes.clear();
-      this.#hashes.set(token, hash = hashOf(token));
+      hash = /^\d{1,15}$/.test(token) ? FENCING_TOKEN : hashOf(token);
+      this.#hashes.set(token, hash);
     }
     return this.#credentials.vouched.has(hash) || this.isEnforced || token.startsWith(TOKEN_PREFIX)
       ? hash
@@ -123,6 +130,10 @@ export class Guard {
 
 function whyUnknown(credential: string): string {
   if (credential === "") return "The request needs a bearer token.";
+  if (credential === FENCING_TOKEN) {
+    return "The token looks like a fencing token. Under raftkv lock and raftkv elect, the access " +
+      "token is in RAFTKV_ACCESS_TOKEN.";
+  }
   const commonName = commonNameOf(credential);
   return commonName === null
     ? "The token is unknown, has expired or was revoked."

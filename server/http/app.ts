@@ -22,6 +22,7 @@ import { pageRoutes } from "./page_routes.ts";
 import { checkRoutes, replyProbe } from "./probes.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
 import { keyHandler, operationHandler, rangeHandler } from "./store_handlers.ts";
+import { withTimeoutHint } from "./timeout_hint.ts";
 import { watchHandler } from "./watch_stream.ts";
 import { webSocketRoutes } from "./websocket_routes.ts";
 
@@ -88,7 +89,7 @@ export function errorHandler(
   return (thrown, c) => {
     const failure = apiErrorOf(thrown);
     if (failure.code === "internal") onInternalError(thrown);
-    return replyFailure(c, failure);
+    return replyFailure(c, withTimeoutHint(c, failure));
   };
 }
 

@@ -1,0 +1,23 @@
+// A plain number is milliseconds in `?timeout=`, but seconds on the command line. The code that fails a
+// request has only the parsed time, so the hint at that mistake is added here.
+
+import { ApiError, type FailureCode } from "@raftkv/core/api";
+import type { ClusterContext } from "./context.ts";
+
+/** The failures with which a request ends when its time is up. */
+const TIMED_OUT: readonly FailureCode[] = [
+  "timeout",
+  "no_leader",
+  "too_stale",
+  "revision_not_reached",
+];
+
+/** Returns the failure, which names the unit if the request has exceeded a timeout without one. */
+export function withTimeoutHint(c: ClusterContext, failure: ApiError): ApiError {
+  const { code, message, outcome } = failure;
+  if (!TIMED_OUT.includes(code)) return failure;
+  const timeout = new URLSearchParams(c.get("raftkv").query).get("timeout") ?? "";
+  if (!/^[\d.]{1,16}$/.test(timeout)) return failure;
+  const hint = `timeout=${timeout} means ${timeout} ms; seconds need a unit, as in timeout=5s.`;
+  return new ApiError(code, `${message} ${hint}`, outcome);
+}

@@ -1,0 +1,27 @@
+import { assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
+import { KvError } from "@raftkv/client";
+import { Site } from "../../../tools/harness/site.ts";
+
+Deno.test("a request that runs out of time learns the unit of a plain number", async () => {
+  await using site = new Site();
+  const node = await site.start();
+  const failureOf = async (timeout: string) => {
+    const response = await fetch(`${node.url}/v1/kv/a?minRevision=99&timeout=${timeout}`);
+    assertEquals(response.status, 503);
+    return await response.text();
+  };
+  assertMatch(await failureOf("5"), /timeout=5 means 5 ms/);
+  assertNotMatch(await failureOf("5ms"), /means/);
+});
+
+Deno.test("a program that signs in with its fencing token learns where the access token is", async () => {
+  await using site = new Site();
+  const node = await site.start(site.closed);
+  const failureOf = async (token: string) => {
+    const error = await assertRejects(() => site.connect(node, { token }).get("a"), KvError);
+    assertEquals(error.code, "unauthenticated");
+    return error.message;
+  };
+  assertMatch(await failureOf("12"), /RAFTKV_ACCESS_TOKEN/);
+  assertNotMatch(await failureOf("rkv_unknown"), /fencing/);
+});
