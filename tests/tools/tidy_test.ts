@@ -114,6 +114,17 @@ Deno.test("a document named in a comment exists; its number is enough", () => {
   ]);
 });
 
+Deno.test("a heading named in a message or a deployment file exists", () => {
+  const tree = treeOf({
+    "a.ts": 'fail("see docs/a.md#a-full-disk.");',
+    "deploy/a.yml": "# docs/a.md#a-full",
+    "docs/a.md": "## A full disk",
+  });
+  assertEquals(deadLinks(tree), [
+    { path: "deploy/a.yml", message: "A mentioned document does not exist: docs/a.md#a-full" },
+  ]);
+});
+
 Deno.test("notes without an issue, machine paths and package hosts are found with their line", () => {
   // In parts, so that this file passes the check it tests.
   const lines = [

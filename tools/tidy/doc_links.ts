@@ -17,7 +17,10 @@ export function deadLinks(tree: Tree): Problem[] {
     // The samples in the tests of these checks name documents that were never meant to exist.
     if (path.startsWith("tests/tools/")) continue;
     for (const mention of mentionsOf(text)) {
-      if (!startsAPath(tree, mention)) {
+      const exists = mention.includes("#")
+        ? leadsSomewhere({ tree, path: "", target: mention })
+        : startsAPath(tree, mention);
+      if (!exists) {
         problems.push({ path, message: `A mentioned document does not exist: ${mention}` });
       }
     }
@@ -31,10 +34,10 @@ function linksOf(markdown: string): string[] {
   return [...prose.matchAll(/\]\(([^)\s]+)\)/g)].map((match) => match[1] ?? "");
 }
 
-/** Documents named in passing, as a comment does; link targets are judged as links. */
+/** Documents and their headings that a comment or a message names; link targets are judged as links. */
 function mentionsOf(text: string): string[] {
   const passing = text.replaceAll(/\]\([^)]*\)/g, "]");
-  return [...passing.matchAll(/(?<![\w/.-])docs\/[\w/.-]*\w/g)].map((match) => match[0]);
+  return [...passing.matchAll(/(?<![\w/.-])docs\/[\w/.#-]*\w/g)].map((match) => match[0]);
 }
 
 interface Link {
