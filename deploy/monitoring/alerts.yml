@@ -1,4 +1,4 @@
-# Alert rules for Prometheus: docs/monitoring.md.
+# Alert rules for Prometheus. docs/monitoring.md#prometheus-and-grafana links the remedy for each.
 groups:
   - name: raftkv
     rules:

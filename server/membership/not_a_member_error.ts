@@ -74,7 +74,7 @@ const REMOVED = "It was removed, or replaced. To add it again, start it with --j
 
 /** The command that continues with a minority. */
 export const RECOVER = "raftkv recover --force-new-cluster";
-const MANUAL = 'see "Lost volumes" in operations.md';
+const MANUAL = "see docs/troubleshooting.md#two-stores";
 
 /** The reason why a node gets no link at a peer's URL, where a quorum serves another store. */
 export const OTHER_STORE = "Its URL leads to another store. Keep this directory: it may hold the " +

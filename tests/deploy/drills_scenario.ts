@@ -7,6 +7,7 @@ import { backUpByHand, monitoringToken, secureOneNode } from "./drills/everyday.
 import { allVolumes, deletedByMistake } from "./drills/going_back.ts";
 import { oneVolumeTwice, twoVolumes } from "./drills/lost_volumes.ts";
 import { ManualCluster } from "./drills/manual_cluster.ts";
+import { replaceThirdHost } from "./drills/new_host.ts";
 import { bootHosts, HOSTS, logOf, operate } from "./hosts.ts";
 import type { Installation } from "./installation.ts";
 
@@ -19,6 +20,8 @@ const DRILLS = [
   twoVolumes,
   deletedByMistake,
   allVolumes,
+  // It comes last, since the others need the third host.
+  replaceThirdHost,
 ];
 
 const { checkout, blocks }: Installation = JSON.parse(Deno.args[0] ?? "");

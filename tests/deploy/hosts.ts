@@ -28,13 +28,16 @@ export async function bootHosts(directory: string): Promise<void> {
     install "${CHECKOUT}"tests/deploy/stand_ins/* /run/bin
     ln -s "${Deno.execPath()}" /run/bin/deno
     echo 'PATH=/run/bin:$PATH; cd "${directory}"' > /run/shell`);
-  for (const host of HOSTS) {
-    await addToNetwork(host, host);
-    const first = new Program("ip", ["netns", "exec", host, "unshare", "-m", "sh", "-ec", BOOT]);
-    await until(`${host} to boot`, () => first.stdout !== "" || first.hasEnded);
-    if (first.hasEnded) throw new Error(`Cannot boot ${host}: ${first.stderr}`);
-    Deno.writeTextFileSync(`/run/hosts/${host}`, `${first.pid}`);
-  }
+  for (const host of HOSTS) await bootHost(host);
+}
+
+/** Adds an empty host to the network. */
+export async function bootHost(host: string): Promise<void> {
+  await addToNetwork(host, host);
+  const first = new Program("ip", ["netns", "exec", host, "unshare", "-m", "sh", "-ec", BOOT]);
+  await until(`${host} to boot`, () => first.stdout !== "" || first.hasEnded);
+  if (first.hasEnded) throw new Error(`Cannot boot ${host}: ${first.stderr}`);
+  Deno.writeTextFileSync(`/run/hosts/${host}`, `${first.pid}`);
 }
 
 /** Runs lines in the operator's shell, which keeps its exports, functions and directory. */

@@ -93,14 +93,13 @@ async function healSecond(): Promise<void> {
 /** Follows the manual's `set env` and `exec`. */
 async function recoverFirst(): Promise<void> {
   const lines = blocks.find((block) => block.includes(" recover "))!;
-  const [paused, resumed] = [...lines.matchAll(/(RAFTKV_\w+)=(\S+)/g)]
-    .map(([, name = "", value = ""]) => ({ [name]: value }));
+  const [, name = "", value = ""] = /(RAFTKV_\w+)=(\S+)/.exec(lines) ?? [];
   for (const host of [second, third]) await loseVolume(host);
   await until("advice", () => pods.get(third)!.log.includes("raftkv recover"));
-  await restartAll(paused);
-  await until("an idle pod", () => pods.get(first)!.log.includes("not running"));
+  await restartAll({ [name]: value });
+  await until("an idle pod", () => /^paused/m.test(pods.get(first)!.log));
   await raftkv(first, /raftkv\.js (recover .*)/.exec(lines)![1]!.split(" "));
-  await restartAll(resumed);
+  await restartAll();
   for (const host of hosts) await untilReady(host);
   assertEquals(await raftkv(third, ["get", "name", "--raw"]), "RaftKV");
 }

@@ -1,5 +1,5 @@
 // A scenario for docs/deployment.md: its blocks in their order on three hosts, with clients at work.
-// Before the upgrade, the operator changes all credentials as docs/security.md says.
+// The operator then changes all credentials by docs/security.md, and follows docs/upgrading.md.
 
 import { assert, assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";
@@ -28,6 +28,7 @@ try {
   await operate("cp -r pki old");
   blocks.unshift(...readBlocks("docs/security.md", "Change the CA or the cluster secret"));
   await changeCredentials();
+  blocks.push(...readBlocks("docs/upgrading.md"));
   await upgrade();
   assertEquals(blocks, []);
   await checkOldClientsRefused();

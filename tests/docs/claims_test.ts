@@ -65,7 +65,7 @@ Deno.test("every guarantee has a test that shows it", () => {
 });
 
 Deno.test("the failures of the troubleshooting have the status that nodes answer", () => {
-  const codes = rowsOf(textOf("docs/operations.md"))
+  const codes = rowsOf(textOf("docs/troubleshooting.md"))
     .flatMap(([cell = ""]) => /^\d{3} `\w+`$/.test(cell) ? [cell] : []);
   const known = Object.entries(FAILURES).map(([code, { status }]) => `${status} \`${code}\``);
   assert(codes.length > 5);

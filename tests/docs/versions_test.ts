@@ -10,7 +10,7 @@ function read(path: string): string {
 }
 
 Deno.test("the manual has a row for each cluster version", () => {
-  const table = read("docs/deployment.md").split("\n\n").find((text) => /^\| Version /.test(text));
+  const table = read("docs/upgrading.md").split("\n\n").find((text) => /^\| Version /.test(text));
   const listed = new Set(rowsOf(table ?? "").map(([version]) => Number(version)));
   assertEquals([...listed], Object.values(VERSIONS).map(({ state }) => state));
 });

@@ -51,7 +51,7 @@ export class ClusterPrinter {
       case "died":
         return `died: ${event.reason}; restarting in ${describeSeconds(event.restartMs)}`;
       case "left_down":
-        return `died and is not restarted (see docs/operations.md): ${event.reason}`;
+        return `died and is not restarted (see docs/troubleshooting.md): ${event.reason}`;
       case "restarting":
         return "restarting";
       case "killed":
@@ -116,13 +116,18 @@ function describeAccess(
   { needsToken }: Pick<Readiness, "needsToken">,
 ): readonly string[] {
   if (nodes.some(({ url }) => url.startsWith("https:"))) {
-    return ["Requests need TLS: set RAFTKV_CACERT for raftkv (see docs/security.md)."];
+    return [
+      "Requests need TLS: set RAFTKV_CACERT for raftkv (see docs/security.md#connect-with-tls).",
+    ];
   }
   const ports = nodes.map((node) => new URL(node.url).port);
   const urlAt = (index: number) => `http://localhost:${ports[index % ports.length]}`;
   const browser = `Or open ${urlAt(0)} in a browser.`;
   if (needsToken) {
-    return ["Requests need a token: set RAFTKV_TOKEN for raftkv (see docs/security.md).", browser];
+    return [
+      "Requests need a token: set RAFTKV_TOKEN for raftkv (see docs/security.md#send-a-token).",
+      browser,
+    ];
   }
   return [
     "Try, against any node:",

@@ -1,4 +1,5 @@
-// Brings a host to its vote: "Lost volumes" and "A node does not start" in docs/operations.md.
+// Brings a host to its vote: docs/operations.md#lost-volumes and
+// docs/troubleshooting.md#a-node-does-not-start.
 
 import type { MembersAnswer } from "@raftkv/core/api";
 import type { NodeId } from "@raftkv/core/raft";

@@ -1,4 +1,4 @@
-// "Large responses" in docs/sizing.md. It runs after the storm, so that no fault explains a delay.
+// docs/sizing.md#requests-in-flight. It runs after the storm, so that no fault explains a delay.
 
 import { Failure, noResponse } from "../clients/store_client.ts";
 import type { Machine } from "../site/machine.ts";

@@ -1,6 +1,7 @@
 // The manual's test of certificates, and a whole node with a rare signature.
 
 import { assertEquals, assertRejects } from "@std/assert";
+import { readBlocks } from "../../../../tools/harness/checkout.ts";
 import { Site } from "../../../../tools/harness/site.ts";
 import { raftkv } from "../../../cli/fake_surroundings.ts";
 import { shell } from "../../../deploy/namespaces.ts";
@@ -11,8 +12,7 @@ import { OpenSsl } from "./openssl.ts";
 needs("openssl").test(
   "the manual's commands pass sound certificates, and find refused ones",
   async () => {
-    const manual = Deno.readTextFileSync(new URL("../../../../docs/security.md", import.meta.url));
-    const script = manual.split("### Test a certificate beforehand")[1]!.split("```")[1]!.slice(4);
+    const script = readBlocks("docs/security.md").find((block) => block.includes("verify()"))!;
     await using site = new Site();
     await raftkv(["certs", site.path("pki"), "n1=10.0.0.1", "--client", "shop"]);
     assertEquals((await shell(script, site.files.path)).match(/: OK$/gm)?.length, 3);
