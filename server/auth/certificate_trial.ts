@@ -1,4 +1,6 @@
 // Decides whether one set of a node's certificates works: by the rules, and then by a handshake.
+// The handshake finds what Deno's TLS cannot use, such as a key on Ed448 or secp256k1, RSA of 1,024 bits,
+// or an RSA-PSS signature whose salt is longer than its hash.
 
 import { CertificateChain, type CertificateUse } from "../config/certificate_check.ts";
 import type { Certificates } from "../config/credential_files.ts";

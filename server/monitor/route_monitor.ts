@@ -1,4 +1,9 @@
 // Counts, logs and traces the requests of one route.
+//
+// The duration of a stream ends when its response starts. A call of gRPC counts with the status that etcd's
+// JSON gateway would give; its streams, `Lock` and `Campaign` count as 200 when they begin. Requests that
+// reach no route, and watches over a WebSocket, are not counted. Only the node that receives a request
+// creates a span, and a request over a WebSocket begins its own trace.
 
 import {
   propagation,

@@ -2,6 +2,17 @@
 // of the runtime admits nobody: it accepts any resumed session, checks no dates of a configured CA, and
 // compares only names for version 1. This check needs no memory of earlier handshakes, since a resumed
 // session keeps its whole chain.
+//
+// The check refuses these, which `openssl verify` accepts:
+// - a peer's certificate of version 1, or that of a CA unless it is configured itself;
+// - a host that is only in the common name, or matches a partial wildcard such as `n*.example.com`;
+// - a wildcard that covers an excluded name;
+// - a name constraint on subjects, or on a name of the peer that is neither a host nor an address;
+// - critical policies below the configured CA;
+// - a CA on Ed448 or secp256k1, or more than six intermediate CAs;
+// - an issuer's name in another encoding than in the issuer's own certificate.
+//
+// Unlike OpenSSL, it ignores `nsCertType`, and applies no name constraints to the common name.
 
 import { createHash } from "node:crypto";
 import { type Certificate, decodePem, parseCertificate } from "./certificate.ts";
