@@ -3,6 +3,16 @@
 // A version of the state says which entries the log may hold, what they mean, and how snapshots are
 // written. It never decreases. An older release skips a command that it does not know, and the handshake
 // is the only place to refuse that release. So each version of the state has a new version of the protocol.
+//
+// A cluster that is held below a version keeps the older behaviour:
+// - Below 3, `expireIn` acts like `ttl`, and expiry follows the leader's clock. The leader's own quota
+//   applies, and cached responses are not evicted to fit it.
+// - Below 5, a write fails with `leadership_lost` if a new leader's entries came from the disk of a restarted
+//   node. An expected index of the membership can fail once after a node has loaded a snapshot.
+// - Below 6, a node deletes only the backups that it has written since its start.
+// - Below 7, a program's machine whose state is not JSON keeps its log. Below 8, so does one whose state is
+//   more than 1,800 levels deep, and etcd's quiet watches get progress responses.
+// - Below 9, nodes judge backups by their positions and times alone.
 
 import { invariant } from "./assert.ts";
 

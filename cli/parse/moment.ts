@@ -21,7 +21,8 @@ export const MOMENT_HELP: string =
   `WHEN is ${FORMS}. A day alone means its start. A time without a zone is local.`;
 
 /**
- * Parses a moment. A bare number is a revision.
+ * Parses a moment. A bare number is a revision. Ambiguous times are refused: `01/04/2027`, a zone such as
+ * `CST`, a time that summer time skips or repeats, and a time of day that is still to come.
  *
  * @param name The flag or argument, for the message.
  * @param options `now`: the present in the user's zone; that of this machine if not given.

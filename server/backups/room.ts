@@ -1,5 +1,5 @@
 // The space that backups may take. On the volume of the data directory, the log and the snapshots come
-// first.
+// first. A node sets nothing aside for other nodes on that volume.
 
 import type { Disk } from "../host/host.ts";
 import { sizeBytesOf } from "../monitor/disk_gauge.ts";
