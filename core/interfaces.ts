@@ -111,6 +111,11 @@ export interface TransportEvents {
   readonly onPeerUp: (peer: NodeId, incarnation: string | null) => void;
   /** Reports that a connection broke or was refused. The peer may still be running. */
   readonly onPeerDown: (peer: NodeId, reason: string) => void;
+  /**
+   * Reports, again and again, that a part of a message has arrived and the rest takes a while. The part
+   * has reached this node if it is `inbound`, else the peer.
+   */
+  readonly onPartArrived?: (peer: NodeId, direction: "inbound" | "outbound") => void;
   /** Reports that an earlier process of this node is still running, so that this one must stop. */
   readonly onRunsTwice?: (peer: NodeId) => void;
   /** Reports a refused node that claims this id, at most once for each reason. */

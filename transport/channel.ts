@@ -1,4 +1,5 @@
-// An open connection: framing, the limit of the send buffer, and keepalive.
+// An open connection: framing, the limit of the send buffer, and keepalive. A link is alive while
+// bytes arrive, however long their frame takes.
 
 import { invariant, LIMITS, unreachable } from "@raftkv/core";
 import { encodeMessageFrame, encodePingFrame, parseFrame } from "./frame.ts";
@@ -9,6 +10,8 @@ import type { Timers } from "./timers.ts";
 /** The events of a channel. */
 export interface ChannelEvents {
   readonly onMessage: (message: Uint8Array) => void;
+  /** Reports that a part of a long frame has arrived: here if it is `inbound`, else at the peer. */
+  readonly onPartArrived: (direction: "inbound" | "outbound") => void;
   /** Reports once that the channel has been open for a while, which resets the backoff. */
   readonly onStable: () => void;
   /** Reports a silent or faulty peer, whose socket is still open. Called once, and last. */
@@ -24,6 +27,9 @@ export interface ChannelContext {
   readonly limits: MeshLimits;
 }
 
+/** The wait for the rest of a frame before its part is reported. A fast link thus reports none. */
+export const RECEIPT_DELAY_MS = 25;
+
 /** Sends and receives messages over a socket whose handshake has succeeded. */
 export class Channel {
   readonly #socket: PeerSocket;
@@ -32,6 +38,9 @@ export class Channel {
   readonly #keepalive: Keepalive;
   #ticks = 0;
   #cancelTick: () => void;
+  /** The reads since the last frame or receipt, with the read that completed it. */
+  #readCount = 0;
+  #cancelReceipt: (() => void) | null = null;
 
   constructor(socket: PeerSocket, events: ChannelEvents, context: ChannelContext) {
     this.#socket = socket;
@@ -42,11 +51,21 @@ export class Channel {
     socket.listen({
       ...IGNORE_EVENTS,
       onMessage: (frame) => this.#onFrame(frame),
+      onRead: () => this.#onRead(),
+      onReceipt: () => {
+        this.#onFrameEnd();
+        this.#events.onPartArrived("outbound");
+      },
       onClose: (reason) => {
         this.release();
         this.#events.onGone(reason);
       },
     });
+  }
+
+  /** Whether a long frame has arrived in part. */
+  get isReceiving(): boolean {
+    return this.#readCount > 1;
   }
 
   /** Sends a message, or drops it and returns false if the send buffer is full. */
@@ -62,11 +81,30 @@ export class Channel {
   /** Stops receiving. The caller closes the socket. */
   release(): void {
     this.#cancelTick();
+    this.#cancelReceipt?.();
     this.#socket.listen(IGNORE_EVENTS);
   }
 
-  #onFrame(bytes: Uint8Array): void {
+  #onRead(): void {
+    this.#readCount += 1;
+    if (!this.isReceiving) return;
     this.#keepalive.onReceived();
+    this.#cancelReceipt ??= this.#context.timers.setTimer(RECEIPT_DELAY_MS, () => {
+      this.#cancelReceipt = null;
+      this.#socket.sendReceipt?.();
+      this.#events.onPartArrived("inbound");
+    });
+  }
+
+  #onFrameEnd(): void {
+    this.#keepalive.onReceived();
+    this.#readCount = 0;
+    this.#cancelReceipt?.();
+    this.#cancelReceipt = null;
+  }
+
+  #onFrame(bytes: Uint8Array): void {
+    this.#onFrameEnd();
     const frame = parseFrame(bytes);
     switch (frame.kind) {
       case "message":
@@ -108,7 +146,7 @@ export type KeepaliveAction = "fine" | "ping" | "dead";
 /**
  * Detects a dead connection: Raft's heartbeats do not help between two followers.
  *
- * Counts timer ticks without a received frame. Ticks need no clock reading for each message. After
+ * Counts timer ticks without received bytes. Ticks need no clock reading for each message. After
  * a pause of the process there is one late tick, so that waiting frames are read before the peer is
  * dead.
  */
@@ -117,12 +155,12 @@ export class Keepalive {
   #silentTicks = 0;
   #hasSent = false;
 
-  /** @param silentTicksMax Most ticks in a row without a received frame. */
+  /** @param silentTicksMax Most ticks in a row without received bytes. */
   constructor(silentTicksMax: number) {
     this.#silentTicksMax = silentTicksMax;
   }
 
-  /** Records a received frame. */
+  /** Records received bytes. */
   onReceived(): void {
     this.#silentTicks = 0;
   }

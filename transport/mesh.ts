@@ -134,6 +134,11 @@ export class SocketMesh implements Mesh {
     });
   }
 
+  /** Whether a long message of any peer has arrived in part. */
+  get isReceiving(): boolean {
+    return this.#links.values().some((link) => link.isReceiving);
+  }
+
   /** Introduces the node to others from now on, and accepts their introductions. */
   startIntroductions(rounds: IntroductionRounds): void {
     invariant(this.#introducer === null, "introductions start once");

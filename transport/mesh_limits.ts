@@ -11,7 +11,7 @@ export interface MeshLimits extends BackoffLimits {
   readonly pendingHandshakesMax: number;
   /** Interval of the keepalive ticks of an open link, in milliseconds. */
   readonly keepaliveMs: number;
-  /** Most ticks in a row without a received frame. */
+  /** Most ticks in a row without received bytes. */
   readonly silentTicksMax: number;
   /** Ticks after which an open link resets its backoff. */
   readonly stableTicks: number;

@@ -70,6 +70,10 @@ export class MovingSocket implements PeerSocket {
     this.#writing.send(bytes);
   }
 
+  sendReceipt(): void {
+    this.#writing.sendReceipt?.();
+  }
+
   close(): void {
     this.#isClosing = true;
     this.#writing.close();
@@ -116,6 +120,9 @@ export class MovingSocket implements PeerSocket {
     socket.listen({
       onOpen: () => this.#onOpen(),
       onMessage: (bytes) => socket === this.#reading ? this.#onFrame(bytes) : this.#hold(bytes),
+      // Frames that are held must not keep a link alive whose old connection has fallen silent.
+      onRead: () => socket === this.#reading && this.#handlers.onRead?.(),
+      onReceipt: () => this.#handlers.onReceipt?.(),
       onClose: (reason) => this.#onClose(socket, reason),
     });
   }

@@ -4,7 +4,7 @@
 import { type ClientOptions, WebSocket } from "ws";
 import { FRAME_BYTES_MAX } from "./frame.ts";
 import { type Mesh, type MeshOptions as SocketMeshOptions, openMeshOver } from "./mesh.ts";
-import { type DialPeer, type PeerSocket, peerSocketOf } from "./peer_socket.ts";
+import { type DialPeer, type PeerSocket, peerSocketOfWs } from "./peer_socket.ts";
 import { connectTls, type ConnectTlsOptions } from "./tls/connect.ts";
 
 /** The options of a mesh over WebSockets. */
@@ -78,5 +78,8 @@ export function dialWsWith(
     ended.abort();
     onEnd?.();
   });
-  return peerSocketOf(webSocket);
+  return peerSocketOfWs(webSocket, (onRead) => {
+    // A listener that came before that of the package would take the first bytes from it.
+    webSocket.on("upgrade", ({ socket }) => webSocket.on("open", () => socket.on("data", onRead)));
+  });
 }

@@ -98,6 +98,11 @@ export class PeerLink {
     return this.#phase === "open";
   }
 
+  /** Whether a long message of the peer has arrived in part. */
+  get isReceiving(): boolean {
+    return this.#channel?.isReceiving ?? false;
+  }
+
   /**
    * Whether the peer may dial. If this node dials, only until a socket of its own has connected, so
    * that one side decides which of two sockets becomes the link. Nobody takes over an open link that
@@ -305,6 +310,7 @@ export class PeerLink {
     this.#cancelTimer();
     this.#channel = new Channel(socket, {
       onMessage: (message) => this.#context.events.onMessage(this.#id, message),
+      onPartArrived: (direction) => this.#context.events.onPartArrived?.(this.#id, direction),
       onStable: () => this.#backoff.reset(),
       onBroke: (reason) => this.#fail(reason),
       onGone: (reason) => this.#onGone(reason),

@@ -1,6 +1,7 @@
 // The part of the `ws` package that the transport uses, so that checking it needs no second
 // package of declarations.
 
+import type { IncomingMessage } from "node:http";
 import type { WebSocketLike } from "./peer_socket.ts";
 
 export interface ClientOptions {
@@ -23,5 +24,8 @@ export declare class WebSocket implements WebSocketLike {
   send(bytes: Uint8Array<ArrayBuffer>): void;
   close(): void;
   terminate(): void;
+  pong(): void;
+  on(type: "open" | "pong", listener: () => void): void;
+  on(type: "upgrade", listener: (response: IncomingMessage) => void): void;
   addEventListener: WebSocketLike["addEventListener"];
 }

@@ -3,7 +3,7 @@
 
 import { encodeConfiguration } from "../codec/configuration_codec.ts";
 import { type Configuration, isJoint } from "./configuration.ts";
-import type { ProposalId } from "./entry.ts";
+import { entrySizeBytes, type ProposalId } from "./entry.ts";
 import { indexAfter, type LogPosition, type NodeId } from "./ids.ts";
 import { appendEntry, hasCommittedInTerm, sendHeartbeat, trackMembers } from "./leader.ts";
 import { isSuccessorId } from "./member_name.ts";
@@ -31,6 +31,9 @@ export type ChangeResult =
 
 /** Most entries that a learner may lack and still be promoted. */
 const CAUGHT_UP_ENTRIES = 1_000;
+
+/** Most bytes of overdue entries that it may lack: a second at 1 Mbit/s. */
+const CAUGHT_UP_BYTES = 128 * 1024;
 
 /**
  * Proposes a change of the membership.
@@ -175,7 +178,20 @@ function isReadyToVote(
 function hasCaughtUp(state: NodeState<unknown>, progress: Progress | undefined): boolean {
   if (progress === undefined || progress.state.kind !== "replicate") return false;
   return isRecentlyActive(state, progress) &&
-    state.log.lastIndex - progress.matchIndex <= CAUGHT_UP_ENTRIES;
+    state.log.lastIndex - progress.matchIndex <= CAUGHT_UP_ENTRIES &&
+    overdueBytesOf(state, progress) <= CAUGHT_UP_BYTES;
+}
+
+/**
+ * Returns the size of the entries that a learner lacks although they are older than the configuration
+ * or than an election timeout. Later ones may be on their way even on a fast link.
+ */
+function overdueBytesOf(state: NodeState<unknown>, learner: Progress): number {
+  const { log, configurations, wallMs, timing } = state;
+  const recentMs = wallMs - timing.electionTimeoutMsMin;
+  return log.intactEntriesAfter(learner.matchIndex)
+    .filter(({ index, timeMs }) => index < configurations.latest.index || timeMs <= recentMs)
+    .reduce((sum, entry) => sum + entrySizeBytes(entry), 0);
 }
 
 /** Sends removed members the commit index of their removal, and then nothing more. */

@@ -15,7 +15,7 @@ const RETRY_ELECTION_TIMEOUTS = 16;
 
 /** Reasons of the followers for a leader to delay its next snapshot, or to take one at once. */
 export interface SnapshotDemand {
-  /** Whether an active follower is being sent an older snapshot than the newest. */
+  /** Whether an active follower is being sent a snapshot or entries from before the newest snapshot. */
   readonly isOlderOnItsWay: boolean;
   /**
    * Whether a follower that lost the state before its log needs a snapshot at or before the given
@@ -33,9 +33,10 @@ export function snapshotDemandAt(
   const demand = { isOlderOnItsWay: false, isNeeded: false };
   if (role.kind !== "leader") return demand;
   for (const progress of role.progress.values()) {
-    const { state: sending, pendingSnapshotIndex } = progress;
-    demand.isOlderOnItsWay ||= sending.kind === "snapshot" &&
-      sending.meta.last.index !== snapshotIndexOf(state) && isRecentlyActive(state, progress);
+    const { state: sending, coveredIndex, pendingSnapshotIndex } = progress;
+    const isSupplied = sending.kind === "snapshot" || coveredIndex >= state.log.base.index;
+    demand.isOlderOnItsWay ||= isSupplied && coveredIndex < snapshotIndexOf(state) &&
+      isRecentlyActive(state, progress);
     demand.isNeeded ||= isWaiting(progress) && pendingSnapshotIndex <= appliedIndex &&
       nowMs >= role.snapshotNotBeforeMs;
   }

@@ -76,6 +76,12 @@ export type Input =
   | { readonly kind: "peer_up"; readonly peer: NodeId; readonly incarnation?: string }
   /** The connection to a peer closed. The peer may have stopped. */
   | { readonly kind: "peer_down"; readonly peer: NodeId }
+  /** A part of a long message has arrived: at this node if it is `inbound`, else at the peer. */
+  | {
+    readonly kind: "part_arrived";
+    readonly peer: NodeId;
+    readonly direction: "inbound" | "outbound";
+  }
   /** Storage has finished a `save_snapshot` task. */
   | { readonly kind: "snapshot_saved"; readonly meta: SnapshotMeta }
   /** A `save_snapshot` task failed because the disk is full. The log remains. */

@@ -3,7 +3,8 @@
 import type { IncomingMessage } from "node:http";
 import { LIMITS } from "@raftkv/core";
 import type { ApiError } from "@raftkv/core/api";
-import { FRAME_BYTES_MAX, PEER_PATH, peerSocketOf } from "@raftkv/transport";
+import { FRAME_BYTES_MAX, PEER_PATH } from "@raftkv/transport";
+import { peerSocketOfWs } from "@raftkv/transport/internal";
 // @ts-types="./ws.d.ts"
 import { WebSocket, WebSocketServer as Server } from "ws";
 import type { HttpRequest } from "./message.ts";
@@ -53,7 +54,10 @@ export class WebSocketServer {
     };
     const socket = socketOf();
     server.handleUpgrade(incoming as unknown as IncomingMessage, socket, NO_BYTES, (webSocket) => {
-      if (isPeer) return this.#options.onPeerSocket(peerSocketOf(webSocket), request);
+      if (isPeer) {
+        const peer = peerSocketOfWs(webSocket, (onRead) => socket.on("data", onRead));
+        return this.#options.onPeerSocket(peer, request);
+      }
       const onControlFrame = ({ length }: Uint8Array) =>
         socket.onControlFrame(CONTROL_HEAD_BYTES + length);
       webSocket.on("message", () => socket.onMessage());

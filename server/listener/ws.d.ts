@@ -22,6 +22,7 @@ export interface WebSocket extends PeerSocketLike {
   pause(): void;
   resume(): void;
   ping(): void;
+  pong(): void;
   terminate(): void;
 }
 

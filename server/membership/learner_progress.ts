@@ -13,6 +13,8 @@ export interface LearnerProgressOptions {
   readonly replica: Pick<Replica<unknown>, "configuration" | "id" | "leaderId" | "status">;
   /** Returns the URL that the cluster has for the node, which a leader dials. */
   readonly registeredUrl: () => string;
+  /** Whether a long message is arriving, which may be the leader's first. */
+  readonly isReceiving?: () => boolean;
   /** Whether the node's quota is too small for the state. */
   readonly lacksMemory: () => boolean;
   /** Returns the status of every member; null for one that does not answer. */
@@ -65,8 +67,8 @@ export class LearnerProgressReporter {
   }
 
   #reportWait(): void {
-    const { replica, registeredUrl, lacksMemory, onEvent } = this.#options;
-    const isLeaderless = replica.leaderId === null && this.#role !== "learner";
+    const { replica, registeredUrl, isReceiving, lacksMemory, onEvent } = this.#options;
+    const isLeaderless = replica.leaderId === null && this.#role !== "learner" && !isReceiving?.();
     this.#leaderlessCount = isLeaderless ? this.#leaderlessCount + 1 : 0;
     const isUnreached = this.#leaderlessCount > QUIET_REPORTS;
     const waitsFor = isUnreached ? "connection" : lacksMemory() ? "quota" : null;

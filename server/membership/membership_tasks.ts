@@ -176,6 +176,7 @@ function learnerProgressOf(options: MembershipTaskOptions): LearnerProgressRepor
     onEvent,
     registeredUrl: () =>
       [...replica.members, ...knownMembers].find(({ id }) => id === replica.id)?.url ?? url,
+    isReceiving: () => options.transport.isReceiving,
     lacksMemory: () => service.lacksMemory(replica.id),
     statuses: async () => {
       const members = await service.clusterStatus({ timeoutMs: timing.electionTimeoutMsMin });

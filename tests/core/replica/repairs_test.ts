@@ -165,3 +165,14 @@ Deno.test("a node also asks a linked peer that its log does not name: the lost e
   const asked = questions(harness.wait(300)).map((question) => question.split(" ")[0]);
   assertEquals([...new Set(asked)], ["n2", "n3", "n4"]);
 });
+
+// [R-12]
+Deno.test("a damaged node repeats no request while a long message arrives", () => {
+  const harness = damaged();
+  questions(harness);
+  for (let part = 0; part < 100; part++) {
+    harness.wait(100).step({ kind: "part_arrived", peer: n2, direction: "inbound" });
+  }
+  assertEquals(questions(harness), []);
+  assertEquals(questions(harness.wait(300)).length, 2);
+});

@@ -1,0 +1,65 @@
+import { assertEquals } from "@std/assert";
+import { MESH_LIMITS, type PeerSocket } from "@raftkv/transport";
+import { Channel, RECEIPT_DELAY_MS } from "../../transport/channel.ts";
+import { encodePingFrame } from "../../transport/frame.ts";
+import { IGNORE_EVENTS } from "../../transport/peer_socket.ts";
+import { VirtualTimers } from "./virtual.ts";
+
+function openChannel() {
+  const timers = new VirtualTimers();
+  const log: string[] = [];
+  const note = (what: string) => void log.push(what);
+  let handlers = IGNORE_EVENTS;
+  const socket: PeerSocket = {
+    bufferedBytes: 0,
+    listen: (given) => handlers = given,
+    sendReceipt: () => note("receipt"),
+    send() {},
+    close() {},
+    terminate() {},
+  };
+  const events = {
+    onMessage() {},
+    onStable() {},
+    onPartArrived: note,
+    onBroke: note,
+    onGone: note,
+  };
+  const channel = new Channel(socket, events, { timers, limits: MESH_LIMITS });
+  // The read that has ended the handshake.
+  handlers.onRead!();
+  return { channel, handlers, timers, log };
+}
+
+//
+Deno.test("a link lives while the parts of a frame arrive, and ends when they stop", async () => {
+  const { handlers, timers, log } = openChannel();
+  for (let part = 0; part < 10; part++) {
+    handlers.onRead!();
+    handlers.onRead!();
+    await timers.advance(2_000);
+    assertEquals(log.splice(0), ["receipt", "inbound"]);
+  }
+  await timers.advance(1_500);
+  assertEquals(log, ["Peer was silent for 3000 ms"]);
+});
+
+Deno.test("neither a frame that ends soon nor a receipt gets a receipt", async () => {
+  const { handlers, timers, log } = openChannel();
+  handlers.onRead!();
+  await timers.advance(RECEIPT_DELAY_MS - 1);
+  handlers.onMessage(encodePingFrame());
+  handlers.onRead!();
+  await timers.advance(1_000);
+  handlers.onReceipt!();
+  handlers.onRead!();
+  await timers.advance(1_000);
+  assertEquals(log, ["outbound"]);
+});
+
+Deno.test("a channel that is released within a frame leaves no timer", () => {
+  const { channel, handlers, timers } = openChannel();
+  handlers.onRead!();
+  channel.release();
+  assertEquals(timers.pending, 0);
+});
