@@ -160,6 +160,16 @@ export const FAULTS: readonly Fault[] = [
     },
   },
   {
+    name: "slow-link",
+    what: "a machine has little bandwidth",
+    share: 0.3,
+    async cause({ world, network }, { machine: { address }, durationMs, dice }) {
+      network.throttle(address, dice.logUniform(200_000, 5_000_000));
+      await world.sleep(durationMs);
+      network.unthrottle(address);
+    },
+  },
+  {
     name: "slow-disk",
     what: "a disk is slow, or hangs",
     share: 0.4,

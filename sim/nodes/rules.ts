@@ -45,6 +45,7 @@ export const RULES = {
   queue: "I77 a queue loses no message, and repeats none within its lease",
   failover: "I78 a client reaches the members that it could have learned of",
   clocks: "I83 wrong clocks change no expiry, and are reported",
+  slowLink: "I86 a member behind a slow link catches up, and disturbs nobody",
 } as const;
 
 /** One of {@linkcode RULES}. */
@@ -85,6 +86,7 @@ export const MARKS = [
   "a full store takes writes again",
   "a store outgrows the memory of its hosts, and takes writes",
   "a read passes slow readers",
+  "a member catches up over a slow link",
   "a rollback ends",
   "a rollback meets a lock that was taken after its plan",
   "an import ends",

@@ -16,6 +16,7 @@ import { BULK_PROCEDURES } from "./operator/bulk_changes.ts";
 import { MAINTENANCE_PROCEDURES } from "./operator/maintenance.ts";
 import { MEMBER_PROCEDURES } from "./operator/members.ts";
 import { MISTAKES } from "./operator/mistakes.ts";
+import { CATCH_UP_MS_MAX, SLOW_CATCH_UP } from "./operator/slow_catch_up.ts";
 import { SLOW_READERS } from "./operator/slow_readers.ts";
 import { SMALLER_HOSTS } from "./operator/smaller_hosts.ts";
 import { drawPlan, type Happening, type Plan } from "./plan.ts";
@@ -44,6 +45,7 @@ export const HAPPENINGS: readonly Happening[] = [
   ...LAST_PROCEDURES,
   ...OPTIONAL_WORKLOADS,
   ...FAILOVERS,
+  SLOW_CATCH_UP,
 ];
 
 /** Returns the plan of a seed. */
@@ -92,6 +94,9 @@ class Run {
     if (disaster !== undefined) await this.#outlive(disaster, before);
     this.#residents.end();
     for (const { name, run } of this.#storm.planned(LAST_PROCEDURES)) {
+    for (const { name, run } of this.#storm.planned([SLOW_CATCH_UP])) {
+      await this.#storm.finish(name, run, { afterMs: CATCH_UP_MS_MAX });
+    }
       await this.#storm.finish(name, run);
     }
   }

@@ -177,6 +177,7 @@ export class Site {
   endFaults(): void {
     this.network.cuts.clear();
     this.network.extraMsMax = 0;
+    this.network.unthrottle();
     for (const machine of this.machines) {
       machine.run?.process.pause(false);
       machine.drive.mend();

@@ -1,5 +1,6 @@
 // The network between the machines of a run: ports, new connections, latency and partitions.
 
+import { Bottleneck } from "./bottleneck.ts";
 import type { Dice } from "./dice.ts";
 import type { Process, Resource } from "./process.ts";
 import { RETRANSMIT_MS_MAX, type Route, Socket } from "./socket.ts";
@@ -70,6 +71,8 @@ export class Network {
   readonly #dice: Dice;
   readonly #latencyMs: number;
   readonly #ports = new Map<string, Port>();
+  /** The slow links, by the address of their machine. */
+  readonly #slowLinks = new Map<string, { readonly up: Bottleneck; readonly down: Bottleneck }>();
   #lastDropMs = -Infinity;
 
   /** @param latencyMs The usual time of a packet. */
@@ -93,6 +96,20 @@ export class Network {
   /** Whether a connection may still wait to repeat a packet that a partition has dropped. */
   get mayBeStalled(): boolean {
     return this.#world.nowMs - this.#lastDropMs <= RETRANSMIT_MS_MAX;
+  }
+
+  /** Limits the bandwidth of a machine in each direction. Returns the link towards the machine. */
+  throttle(address: string, bitsPerSecond: number): Bottleneck {
+    const up = new Bottleneck(this.#world, bitsPerSecond);
+    const down = new Bottleneck(this.#world, bitsPerSecond);
+    this.#slowLinks.set(address, { up, down });
+    return down;
+  }
+
+  /** Removes the limit of a machine, or of all. */
+  unthrottle(address?: string): void {
+    if (address === undefined) this.#slowLinks.clear();
+    else this.#slowLinks.delete(address);
   }
 
   /** Opens a port of a process; null if it is taken. */
@@ -131,6 +148,7 @@ export class Network {
     const dice = this.#dice;
     return {
       isOpen: () => this.reaches(from, to),
+      bottleneck: () => this.#slowLinks.get(to)?.down ?? this.#slowLinks.get(from)?.up,
       latencyMs: () => this.#latencyMs * dice.between(0.5, 1.5) + dice.between(0, this.extraMsMax),
       packetBytes: (sizeBytes) =>
         dice.chance(SPLIT_SHARE) ? Math.ceil(dice.between(0.01, 1) * sizeBytes) : sizeBytes,

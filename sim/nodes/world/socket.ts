@@ -1,5 +1,6 @@
 // One end of a TCP connection. Bytes arrive in order or not at all; a partition holds them back.
 
+import { type Bottleneck, TURN_BYTES_MAX } from "./bottleneck.ts";
 import type { Process, Resource } from "./process.ts";
 import type { World } from "./world.ts";
 
@@ -7,6 +8,8 @@ import type { World } from "./world.ts";
 export interface Route {
   /** Whether packets pass. */
   isOpen(): boolean;
+  /** Returns the link that limits the bandwidth, if one does. */
+  bottleneck(): Bottleneck | undefined;
   /** Draws the time of a packet. */
   latencyMs(): number;
   /** Draws the number of bytes that the next packet takes of so many. */
@@ -21,6 +24,8 @@ export class Socket implements Resource {
   readonly #world: World;
   readonly #route: Route;
   #peer!: Socket;
+  /** The packets that have yet to pass a bottleneck. */
+  #queued: Packet[] = [];
   #inFlight: Packet[] = [];
   /** The packets whose time has come while the route was closed. */
   #heldCount = 0;
@@ -121,14 +126,14 @@ export class Socket implements Resource {
 
   release(isPowerCut: boolean): void {
     if (!isPowerCut) return this.close();
-    this.#inFlight = [];
+    this.#dropPackets();
     this.#break("closed");
   }
 
   /** Resets both ends and drops what is on the way, as a firewall does. */
   reset(): void {
     for (const end of [this, this.#peer]) {
-      end.#inFlight = [];
+      end.#dropPackets();
       if (!end.#isBroken) end.#break("reset");
     }
   }
@@ -150,7 +155,35 @@ export class Socket implements Resource {
     this.#wakeWriters();
   }
 
+  #dropPackets(): void {
+    this.#queued = [];
+    this.#inFlight = [];
+  }
+
   #transmit(packet: Packet): void {
+    if (this.#queued.push(packet) === 1) this.#drainQueue();
+  }
+
+  /** Sends the queued packets, or one turn's worth if the route has a bottleneck. */
+  #drainQueue(): void {
+    const queued = this.#queued;
+    const [packet] = queued;
+    const bottleneck = this.#route.bottleneck();
+    if (bottleneck === undefined || !(packet instanceof Uint8Array)) {
+      for (const each of queued.splice(0)) this.#depart(each);
+      return;
+    }
+    const part = packet.subarray(0, TURN_BYTES_MAX);
+    bottleneck.carry(part.length, () => {
+      if (queued !== this.#queued) return;
+      if (part.length === packet.length) queued.shift();
+      else queued[0] = packet.subarray(part.length);
+      this.#depart(part);
+      this.#drainQueue();
+    });
+  }
+
+  #depart(packet: Packet): void {
     this.#inFlight.push(packet);
     this.#world.queue.after(this.process.aheadMs + this.#route.latencyMs(), this.#arrive);
   }
@@ -180,7 +213,10 @@ export class Socket implements Resource {
       if (packet !== "reset" && packet !== "fin") this.#transmit("reset");
       return;
     }
-    if (packet === "reset") return this.#break("reset");
+    if (packet === "reset") {
+      this.#queued = [];
+      return this.#break("reset");
+    }
     if (packet === "fin") this.#state = "ended";
     else {
       this.#world.record(packet);

@@ -14,6 +14,8 @@ export class SocketReader {
   readonly socket: Socket;
   /** The number of bytes that have arrived. */
   receivedBytes = 0;
+  /** Called when the reader has used up what has arrived. */
+  onDrained: () => void = () => {};
   #buffer: Uint8Array = new Uint8Array();
 
   constructor(socket: Socket) {
@@ -54,6 +56,7 @@ export class SocketReader {
   }
 
   async #receive(): Promise<Uint8Array> {
+    this.onDrained();
     const bytes = await this.socket.receive();
     if (bytes === null) throw new Error("Connection closed before message completed");
     this.receivedBytes += bytes.length;

@@ -1,7 +1,7 @@
 // The host on which a real node runs in virtual time.
 
 import { type Clock, type Host, PortTakenError, Scheduler } from "@raftkv/server/internal";
-import { peerSocketOf } from "@raftkv/transport";
+import { peerSocketOfWs } from "@raftkv/transport/internal";
 import type { Dice } from "./dice.ts";
 import type { Drive } from "./drive.ts";
 import { HttpClient } from "./fetch.ts";
@@ -60,6 +60,9 @@ function networkOf(process: Process, network: Network): Host["network"] {
       };
     },
     fetch: new HttpClient(network, process, "single").fetch,
-    dialPeer: (url) => peerSocketOf(new VirtualWebSocket(network, process, { url })),
+    dialPeer(url) {
+      const webSocket = new VirtualWebSocket(network, process, { url });
+      return peerSocketOfWs(webSocket, (onRead) => webSocket.on("read", onRead));
+    },
   };
 }

@@ -41,6 +41,15 @@ export class VirtualWebSocket {
     this.#listeners.push({ type, listen });
   }
 
+  /** Listens to pongs, or to the reads of the connection. */
+  on(type: "pong" | "read", listen: () => void): void {
+    this.addEventListener(type, listen);
+  }
+
+  pong(): void {
+    if (this.readyState === OPEN) this.#sendFrame(OPCODE.pong, new Uint8Array());
+  }
+
   send(data: string | Uint8Array): void {
     if (this.readyState !== OPEN) return;
     if (typeof data === "string") this.#sendFrame(OPCODE.text, new TextEncoder().encode(data));
@@ -84,6 +93,7 @@ export class VirtualWebSocket {
     const { status } = await reader.head();
     if (status !== 101) throw new Error(`Unexpected server response: ${status}`);
     yield "open";
+    reader.onDrained = () => this.#emit("read", {});
     for (;;) yield await readFrame(reader);
   }
 
@@ -92,6 +102,7 @@ export class VirtualWebSocket {
     else if (opcode === OPCODE.text) {
       this.#emit("message", { data: new TextDecoder().decode(payload) });
     } else if (opcode === OPCODE.ping) this.#sendFrame(OPCODE.pong, payload);
+    else if (opcode === OPCODE.pong) this.#emit("pong", {});
     else if (opcode === OPCODE.close) {
       if (this.readyState === OPEN) this.#sendFrame(OPCODE.close, payload.subarray(0, 2));
       this.#end(payload.length < 2 ? CLOSE_CODE.noStatus : payload[0]! << 8 | payload[1]!);

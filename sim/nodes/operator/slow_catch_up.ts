@@ -1,0 +1,146 @@
+// A member catches up over a link of 1 Mbit/s while a client writes. It runs after the storm, so that
+// no fault explains a delay or an election.
+
+import { LIMITS } from "@raftkv/core";
+import { Failure } from "../clients/store_client.ts";
+import type { Machine } from "../site/machine.ts";
+import { QUOTA_BYTES } from "../site/site.ts";
+import { type Job, orFailure, type Procedure } from "./operator.ts";
+import { joinFlags, loseData, shutDown } from "./repair.ts";
+
+const BITS_PER_SECOND = 1_000_000;
+
+/** The longest text that fits in a value, between its quotes. */
+export const TEXT_BYTES_MAX = LIMITS.valueBytesMax - 2;
+
+/** The time that the procedure may take beyond that of others. */
+export const CATCH_UP_MS_MAX = 120_000;
+
+/** The client's writes take about a tenth of the link. */
+const WRITE = { text: "w".repeat(3_000), pauseMs: 300 };
+
+/** The factor by which catching up may take longer than the missed bytes alone. */
+const SLOWDOWN_MAX = 1.5;
+
+/** One way to fall behind. */
+export interface Backlog {
+  /** The number of missed values. */
+  readonly count: number;
+  /** The size of each. */
+  readonly textBytes: number;
+  /** The form in which the leader still has them. */
+  readonly form: "entries" | "snapshot";
+  /** The member: one that the majority can spare, one that it needs, or a new one. */
+  readonly member: "spare" | "needed" | "new";
+}
+
+/** The procedure. */
+export const SLOW_CATCH_UP: Procedure = {
+  name: "slow-catch-up",
+  what: "at the end, a member that has missed megabytes catches up at 1 Mbit/s",
+  share: 0.1,
+  async run(job) {
+    const { site, dice } = job;
+    const textBytes = dice.pick([30_000, 300_000, TEXT_BYTES_MAX])!;
+    await catchUpSlowly(job, {
+      count: Math.ceil(dice.between(2_000_000, 3_000_000) / textBytes),
+      textBytes,
+      form: dice.pick(["entries", "snapshot"] as const)!,
+      member: site.members.size < 3 ? "new" : dice.pick(["spare", "needed", "new"] as const)!,
+    });
+    site.world.hit("a member catches up over a slow link");
+  },
+};
+
+/** Lets a member fall behind and catch up, and checks that. Returns the bytes that it was sent. */
+export async function catchUpSlowly(job: Job, backlog: Backlog): Promise<number> {
+  const { site, operator, dice } = job;
+  await restartWithRoom(job, backlog);
+  const leader = site.leader!;
+  const followers = dice.shuffled(site.members).filter((each) => each !== leader);
+  const member = backlog.member === "new" ? prepareJoin(job) : followers.pop()!;
+  await shutDown(job, member);
+  const text = "x".repeat(backlog.textBytes);
+  for (let at = 0; at < backlog.count; at++) {
+    await job.retry("a large write", () => operator.curl(leader).put(`missed/${at}`, text));
+  }
+  // The leader deletes the entries only once its snapshots are on disk.
+  if (backlog.form === "snapshot") await job.pause(1_000, 2_000);
+
+  const link = site.network.throttle(member.address, BITS_PER_SECOND);
+  member.start();
+  const isNeeded = backlog.member === "needed";
+  const absent = isNeeded ? followers.slice(Math.floor(site.members.size / 2) - 1) : [];
+  await job.until("the slow link", () => member.run?.peers.has(leader.nodeId!) === true);
+  for (const machine of absent) await shutDown(job, machine);
+  // The store may have been full before, and the member may be sent all of it.
+  const missedBytes = QUOTA_BYTES + backlog.count * backlog.textBytes;
+  await checkCatchUp(job, {
+    member,
+    leader,
+    isNeeded,
+    limitMs: SLOWDOWN_MAX * link.durationMsOf(missedBytes),
+  });
+  site.members.add(member);
+  operator.inRepair.delete(member);
+  site.network.unthrottle();
+  for (const machine of absent) machine.start();
+  return link.carriedBytes;
+}
+
+/** Restarts the members with a quota for the backlog, and with a log that keeps it or does not. */
+async function restartWithRoom(job: Job, { form }: Backlog): Promise<void> {
+  const { site } = job;
+  site.flags = {
+    ...site.flags,
+    "quota-bytes": `${64 * 2 ** 20}`,
+    "snapshot-log-bytes-min": `${form === "entries" ? 2 ** 30 : 100_000}`,
+  };
+  for (const member of job.dice.shuffled(site.members)) {
+    await shutDown(job, member);
+    member.start();
+    await job.ready(member);
+  }
+  for (const member of site.members) await job.ready(member);
+}
+
+function prepareJoin(job: Job): Machine {
+  const machine = job.site.addMachine();
+  loseData(job, machine);
+  machine.flags = joinFlags(job, machine);
+  return machine;
+}
+
+interface CatchUp {
+  readonly member: Machine;
+  readonly leader: Machine;
+  /** Whether writes must wait for the member. */
+  readonly isNeeded: boolean;
+  readonly limitMs: number;
+}
+
+/** Writes until the member is a voter that has the last write. */
+async function checkCatchUp(
+  { site, operator }: Job,
+  { member, leader, isNeeded, limitMs }: CatchUp,
+): Promise<void> {
+  const { world, store } = site;
+  const fail = (what: string) => world.fail("slowLink", `${what}\n${site.describe()}`);
+  const endMs = world.nowMs + limitMs;
+  const { term } = store;
+  const curl = operator.curl(leader);
+  let hasFollowed = false;
+  for (;;) {
+    const written = await orFailure(curl.put("meanwhile", WRITE.text));
+    await world.sleep(WRITE.pauseMs);
+    const { status, waitsFor } = member.run!;
+    if (site.leader !== leader || store.term !== term) fail(`${leader.name} was deposed`);
+    if (written instanceof Failure && !isNeeded) fail(`A write fails: ${written.message}`);
+    if (hasFollowed && !status?.leaderId) fail(`${member.name} takes its leader for dead`);
+    if (waitsFor?.startsWith("No leader reaches")) fail(`${member.name} reports: ${waitsFor}`);
+    if (world.nowMs > endMs) fail(`${member.name} is behind after ${Math.round(limitMs)} ms`);
+    hasFollowed = !!status?.leaderId;
+    const isVoter = member.configuration?.voters.includes(member.nodeId!);
+    if (isVoter && !(written instanceof Failure) && status!.revision >= written) return;
+  }
+}

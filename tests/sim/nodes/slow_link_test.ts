@@ -1,0 +1,40 @@
+// Whole nodes, of which one catches up at 1 Mbit/s.
+
+import { assertAlmostEquals, assertEquals } from "@std/assert";
+import { Operator } from "../../../sim/nodes/operator/operator.ts";
+import {
+  type Backlog,
+  catchUpSlowly,
+  TEXT_BYTES_MAX,
+} from "../../../sim/nodes/operator/slow_catch_up.ts";
+import { planOf } from "../../../sim/nodes/run.ts";
+import { Site } from "../../../sim/nodes/site/site.ts";
+import { World } from "../../../sim/nodes/world/world.ts";
+import { slow } from "../../support/needs.ts";
+
+const COUNT = 3;
+
+async function catchUp(founders: number, way: Pick<Backlog, "form" | "member">): Promise<void> {
+  const world = new World(1);
+  const site = new Site(world, { ...planOf(1), founders, versionMax: null, hasBackups: false });
+  const backlog = { ...way, count: COUNT, textBytes: TEXT_BYTES_MAX };
+  let sentBytes = 0;
+  await world.run(async () => {
+    for (const machine of site.members) machine.start();
+    await world.until(() => site.isSetUp);
+    sentBytes = await new Operator(site).carryOut("test", (job) => catchUpSlowly(job, backlog));
+  });
+  assertEquals(world.violation, null);
+  assertAlmostEquals(sentBytes / TEXT_BYTES_MAX, COUNT + 0.5, 0.5, "Each value is sent once");
+  assertEquals([...site.members].some(({ run }) => run!.installs > 0), way.form === "snapshot");
+}
+
+for (const form of ["entries", "snapshot"] as const) {
+  // [R-12]
+  slow.test(`a leader keeps its place while its only follower catches up slowly by ${form}`, () =>
+    catchUp(3, { form, member: "needed" }));
+
+  // [M-5]
+  slow.test(`a second member that catches up slowly by ${form} holds up no write`, () =>
+    catchUp(1, { form, member: "new" }));
+}
