@@ -92,7 +92,7 @@ export class TlsServer {
   }
 }
 
-/** A session cannot be declined once the node has asked for another key share. */
+/** Where clients need no certificate, a session that cannot be declined is resumed. */
 const RESUMED_ADVICE =
   "The TLS session was resumed: restart the client if it has a new certificate";
 

@@ -13,21 +13,22 @@
 import { nextTick } from "node:process";
 import { Duplex } from "node:stream";
 import { TLSSocket, type TLSSocketOptions } from "node:tls";
-import { ByteSlab } from "@raftkv/core/codec";
+import { ByteSlab, ByteWriter } from "@raftkv/core/codec";
 import { end, writeAll } from "./connection.ts";
 import { ReadBuffer } from "./read_buffer.ts";
 import type { ByteStream } from "../host/host.ts";
 
 /**
- * Looks at a handshake before the server sends anything. Returns the options to try in its place, in
- * their order; none to go on.
+ * Looks at a handshake before the server responds to a hello. Returns the options to try in its place,
+ * in their order; none to go on. A handshake that cannot begin again, as after a HelloRetryRequest,
+ * fails unless its own options are among them.
  */
 export type Review = (socket: TLSSocket) => TLSSocketOptions[];
 
 /** A handshake that can begin again, because the client has seen nothing of it. */
 interface Opening {
-  /** The pieces of the client's hello. */
-  readonly received: Uint8Array[];
+  /** The client's hello, as far as it has arrived. */
+  readonly received: ByteWriter;
   /** Null once it was called. */
   review: Review | null;
   alternatives: TLSSocketOptions[];
@@ -43,6 +44,8 @@ export class TlsStream implements ByteStream {
   #socket: TLSSocket | null = null;
   /** Null once the server has sent its first bytes. */
   #opening: Opening | null = null;
+  /** Whether the review lets a handshake go on that cannot begin again. */
+  #mayGoOn: () => boolean = () => true;
   /** The bytes that wait for the start of the socket; null after that. */
   #held: Uint8Array[] | null = null;
   #isSecure = false;
@@ -68,7 +71,12 @@ export class TlsStream implements ByteStream {
     first: Uint8Array,
     review: Review | null = null,
   ): Promise<TLSSocket> {
-    this.#opening = { received: [first], review, alternatives: [options] };
+    this.#opening = { received: new ByteWriter(), review, alternatives: [options] };
+    this.#remember(first);
+    this.#mayGoOn = () => {
+      const alternatives = review?.(this.#socket!) ?? [];
+      return alternatives.length === 0 || alternatives.includes(options);
+    };
     this.#maybeTryNext();
     while (!this.#isSecure && !this.#isEnded) await this.#awaitMore();
     if (!this.#isSecure) throw new Error("The handshake has failed");
@@ -132,7 +140,7 @@ export class TlsStream implements ByteStream {
     const wire = this.#open(options);
     for (const stream of replaced) stream?.destroy();
     // The socket starts in the next tick. A hello that fails during its start would end the process.
-    const held = this.#held = [...opening.received];
+    const held = this.#held = [opening.received.peek(0).slice()];
     nextTick(() => {
       if (wire !== this.#wire) return;
       this.#held = null;
@@ -145,10 +153,16 @@ export class TlsStream implements ByteStream {
   #open(options: TLSSocketOptions): Duplex {
     let isBroken = false;
     const isCurrent = () => wire === this.#wire && !isBroken;
+    const refuse = () => {
+      isBroken = true;
+      // The runtime drops its own alert, and a client that gets none keeps its session.
+      writeAll(this.#raw, HANDSHAKE_FAILURE).then(this.#onBroken, this.#onBroken);
+    };
     const wire: Duplex = this.#wire = new Duplex({
       allowHalfOpen: true,
       read: () => {},
       write: (bytes, _encoding, onDone) => {
+        if (isCurrent() && this.#failsLateReview(bytes)) refuse();
         if (!isCurrent() || this.#maybeWithdraw(bytes)) return onDone();
         writeAll(this.#raw, bytes).then(() => onDone(), onDone);
       },
@@ -156,10 +170,9 @@ export class TlsStream implements ByteStream {
     });
     const onBroken = () => {
       if (!isCurrent() || this.#maybeTryNext()) return;
+      if (this.#opening !== null) return refuse();
       isBroken = true;
-      if (this.#opening === null) return this.close();
-      // The runtime drops its own alert, and a client that gets none keeps its session.
-      writeAll(this.#raw, HANDSHAKE_FAILURE).then(this.#onBroken, this.#onBroken);
+      this.close();
     };
     wire.on("error", onBroken).on("close", onBroken);
     const socket = this.#socket = new TLSSocket(wire, { ...options, isServer: true });
@@ -189,6 +202,19 @@ export class TlsStream implements ByteStream {
     return false;
   }
 
+  #failsLateReview(response: Uint8Array): boolean {
+    const isLate = this.#opening === null && !this.#isSecure;
+    return isLate && response[0] === HANDSHAKE_RECORD && !this.#mayGoOn();
+  }
+
+  /** Keeps a piece of the hello for a handshake that begins again. */
+  #remember(bytes: Uint8Array): void {
+    if (this.#opening === null) return;
+    const { received } = this.#opening;
+    if (received.sizeBytes + bytes.length > HELLO_BYTES_MAX) this.#opening = null;
+    else received.raw(bytes);
+  }
+
   #awaitMore(): Promise<void> {
     this.#receive();
     return new Promise((resolve) => this.#wake = resolve);
@@ -206,7 +232,7 @@ export class TlsStream implements ByteStream {
     }
     this.#isReceiving = false;
     const bytes = records.copy(this.#buffer.take(sizeBytes));
-    if (this.#opening?.received.push(bytes) === HELLO_PIECES_MAX) this.#opening = null;
+    this.#remember(bytes);
     (this.#held ?? this.#wire!).push(bytes);
     // The bytes were no whole record, or one without data.
     if (this.#wake !== null) this.#receive();
@@ -232,8 +258,8 @@ export const HANDSHAKE_RECORD = 22;
 /** The record of the fatal alert `handshake_failure` (RFC 8446, section 6). */
 const HANDSHAKE_FAILURE = Uint8Array.of(21, 3, 3, 0, 2, 2, 40);
 
-/** A hello in more pieces gets no review, so that a client cannot fill the memory with them. */
-const HELLO_PIECES_MAX = 16;
+/** A longer hello is not kept, so that a client cannot fill the memory with it. */
+const HELLO_BYTES_MAX = 65_536;
 
 const CLOSED = new Error("The connection is closed");
 

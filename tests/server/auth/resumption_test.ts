@@ -1,10 +1,13 @@
 // Clients that resume their TLS sessions, as most do.
 
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { Site } from "../../../tools/harness/site.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { shell } from "../../deploy/namespaces.ts";
 import { needs } from "../../support/needs.ts";
+
+/** The node lacks X448, so it sends a HelloRetryRequest, which settles the version. */
+const SECOND_HELLO = "-groups X448:P-256";
 
 /** A client of Deno, which resumes its session on each further connection. */
 function clientOf(site: Site, { cert, key }: { readonly cert: string; readonly key: string }) {
@@ -79,6 +82,9 @@ needs("openssl").test(
       { node: lenient, owner: former, version: "", expected: "New 200" },
       { node: lenient, owner: former, version: "-tls1_2", expected: "Reused 200" },
       { node: lenient, owner: former, version: "-tls1_3", expected: "Reused 200" },
+      { node: mutual, owner: site, version: SECOND_HELLO, expected: "Reused 200" },
+      { node: mutual, owner: former, version: SECOND_HELLO, expected: "alert" },
+      { node: lenient, owner: former, version: SECOND_HELLO, expected: "Reused 200" },
     ];
     for (const { node, owner, version, expected } of rows) {
       const output = await resume(node.url, { before: owner, after: site, flags: version });
@@ -89,13 +95,3 @@ needs("openssl").test(
     }
   },
 );
-
-needs("openssl").test("the refusal of a session that was resumed names the remedy", async () => {
-  await using site = new Site();
-  await using former = new Site();
-  const { url } = await site.start({ ...site.tls, "tls-mode": "mutual" });
-  // The node lacks X448, so it asks for a second hello before it looks at the session.
-  const output = await resume(url, { before: former, after: site, flags: "-groups X448:P-256" });
-  assertMatch(output, /HTTP\/1.1 401/);
-  assertMatch(output, /restart the client/);
-});

@@ -1,12 +1,12 @@
 import { assertEquals, assertLess, assertRejects } from "@std/assert";
 import { createSecureContext } from "node:tls";
 import { writeAll } from "../../../server/listener/connection.ts";
-import { TlsStream } from "../../../server/listener/tls_stream.ts";
+import { type Review, TlsStream } from "../../../server/listener/tls_stream.ts";
 import { Site } from "../../../tools/harness/site.ts";
 import type { ByteStream } from "../../../server/host/host.ts";
 
 /** Connects a client to a stream that reads at most `pieceBytes` of the connection at a time. */
-async function connected(site: Site, pieceBytes: number) {
+async function connected(site: Site, pieceBytes: number, review?: Review) {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = listener.addr;
   const client = await Deno.connectTls({
@@ -30,11 +30,11 @@ async function connected(site: Site, pieceBytes: number) {
   const stream = new TlsStream(raw);
   const first = new Uint8Array(1);
   const secureContext = createSecureContext(site.certificates("n1"));
-  await Promise.all([
+  const [, socket] = await Promise.all([
     client.handshake(),
-    raw.read(first).then(() => stream.handshake({ secureContext }, first)),
+    raw.read(first).then(() => stream.handshake({ secureContext }, first, review)),
   ]);
-  return { client, stream, counted };
+  return { client, stream, socket, counted };
 }
 
 Deno.test("a malformed hello that is there at once fails only its handshake", async () => {
@@ -57,6 +57,17 @@ Deno.test("a malformed hello that is there at once fails only its handshake", as
     Error,
     "failed",
   );
+});
+
+Deno.test("a handshake can begin again although its hello arrives byte by byte", async () => {
+  await using site = new Site();
+  const secureContext = createSecureContext({ ...site.certificates("n1"), maxVersion: "TLSv1.2" });
+  const review: Review = (first) => first.getProtocol() === "TLSv1.3" ? [{ secureContext }] : [];
+  const { client, stream, socket } = await connected(site, 1, review);
+  const protocol = socket.getProtocol();
+  client.close();
+  stream.close();
+  assertEquals(protocol, "TLSv1.2");
 });
 
 Deno.test("bytes arrive whole and then end, however the connection and the reader cut them", async () => {
