@@ -138,9 +138,7 @@ export class ScheduledBackups {
       // Without a quorum there is nothing to back up. Other alarms say so, and the last backup ages.
       const lacksQuorum = error instanceof ApiError && error.code !== "internal";
       if (this.#stopped.signal.aborted || lacksQuorum) return false;
-      const message = error instanceof Error ? error.message : String(error);
-      // Deno appends the call and its path, which differs for each draft.
-      this.#fail(message.split(/: \w+ '/)[0]!);
+      this.#fail(causeOf(error));
       return false;
     }
   }
@@ -274,6 +272,15 @@ export class ScheduledBackups {
     if (reason !== this.#failure) this.#options.onEvent({ kind: "backup_failed", reason });
     this.#failure = reason;
   }
+}
+
+function causeOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  if ("code" in error && error.code === "ENOTDIR") {
+    return "Not a directory: --backup-dir names a file, or a path below one";
+  }
+  // Deno appends the call and its path, which differs for each draft.
+  return error.message.split(/: \w+ '/)[0]!;
 }
 
 const NO_ROOM = "Skipped: A backup would fill the disk, or take the room that the log needs";

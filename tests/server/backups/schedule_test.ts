@@ -63,6 +63,15 @@ Deno.test("a backup that would not load gets no name and replaces none", async (
   assertEquals([await backups.maybeSave(), backups.state.failure], [true, null]);
 });
 
+Deno.test("a file in the place of the directory stays, and the failure names the setting", async () => {
+  using site = new BackupSite();
+  Deno.writeTextFileSync(site.directory, "mine");
+  const backups = site.start();
+  assertEquals(await backups.maybeSave(), false);
+  assertStringIncludes(backups.state.failure ?? "", "--backup-dir names a file");
+  assertEquals(Deno.readTextFileSync(site.directory), "mine");
+});
+
 Deno.test("a node without a quorum waits, and one that stops leaves no draft", async () => {
   using site = new BackupSite();
   const backups = site.start();
