@@ -1,6 +1,7 @@
 # Three nodes for a trial on this machine: docker compose up --build. They have no TLS and no tokens;
 # deploy/compose.yaml has both. docs/containers.md tells more.
-# Keep .env beside this file: it names the project, and so the volumes.
+# docker-compose 1.29 refuses the name: give it deploy/compose-1.29/raftkv/compose.yaml.
+name: raftkv
 
 x-node: &node
   build: .

@@ -1,5 +1,6 @@
 # Three nodes with TLS and tokens, which other machines may reach. docs/containers.md tells more.
-# Keep .env beside this file: it names the project, and so the volumes.
+# docker-compose 1.29 refuses the name: give it deploy/compose-1.29/raftkv-closed/compose.yaml.
+name: raftkv-closed
 
 x-node: &node
   build: ..

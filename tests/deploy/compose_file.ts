@@ -29,6 +29,7 @@ const SERVICE = z.strictObject({
 export type Service = z.infer<typeof SERVICE>;
 
 const FILE = z.strictObject({
+  name: z.string(),
   services: z.record(z.string(), SERVICE),
   volumes: z.record(z.string(), z.null()),
   "x-node": z.unknown(),

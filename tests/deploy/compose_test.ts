@@ -1,13 +1,8 @@
 // `docker compose up --build`, whose steps are taken from its files and followed without Docker.
 
-import {
-  assert,
-  assertEquals,
-  assertMatch,
-  assertRejects,
-  assertStringIncludes,
-} from "@std/assert";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { cpSync } from "node:fs";
+import { dirname } from "node:path";
 import { validate } from "dockerfile-utils";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { CHECKOUT, read } from "../../tools/harness/checkout.ts";
@@ -17,18 +12,18 @@ import { NETWORK_NAMESPACES, runScenario, shell } from "./namespaces.ts";
 import type { Stage } from "./scenario.ts";
 import { needs } from "../support/needs.ts";
 
-const WITH_COMPOSE_FILE = [
-  "COMPOSE_FILE=compose.yaml",
-  "COMPOSE_FILE=deploy/compose.yaml",
-  "cd deploy && COMPOSE_FILE=../compose.yaml",
-];
+/** The files, by the names of their projects. */
+const FILES = { "raftkv": "compose.yaml", "raftkv-closed": "deploy/compose.yaml" };
+
+/** Returns the file of a project for docker-compose 1.29. */
+const oldFileOf = (project: string) => `deploy/compose-1.29/${project}/compose.yaml`;
 
 Deno.test("Dockerfile is one, without a mistake that a linter knows", () => {
   assertEquals(validate(read("Dockerfile")), []);
 });
 
 Deno.test("no two services build an image of one name, for Compose builds all at the same time", () => {
-  for (const file of ["compose.yaml", "deploy/compose.yaml"]) {
+  for (const file of Object.values(FILES)) {
     const services = Object.entries(readServices(file));
     const names = services.map(([name, { image = `raftkv-${name}` }]) => image);
     assertEquals(new Set(names).size, services.length, names.join(", "));
@@ -43,7 +38,7 @@ Deno.test("the image has the Deno that the tests are run with", () => {
 });
 
 needs("docker-compose").test("Compose accepts both files, and each node heals", async () => {
-  for (const file of ["compose.yaml", "deploy/compose.yaml"]) {
+  for (const file of Object.values(FILES)) {
     // A warning would spoil the JSON.
     const { services } = JSON.parse(
       await shell(`docker-compose -f ${file} config --format json`, CHECKOUT),
@@ -58,7 +53,7 @@ needs("docker-compose").test("Compose accepts both files, and each node heals", 
 
 needs("docker-compose").test("the volumes keep their names in a folder of any name", async () => {
   using directory = new TemporaryDirectory();
-  for (const file of [".env", "compose.yaml", "deploy/.env", "deploy/compose.yaml"]) {
+  for (const file of Object.values(FILES)) {
     cpSync(CHECKOUT + file, `${directory.path}/${file}`);
   }
   const volumes = {
@@ -68,7 +63,10 @@ needs("docker-compose").test("the volumes keep their names in a folder of any na
     "cd deploy && docker-compose": "raftkv-closed_n1",
     "docker-compose -f deploy/compose.yaml": "raftkv-closed_n1",
     "cd deploy && docker-compose -f ../compose.yaml": "raftkv_n1",
-    "COMPOSE_FILE=compose.yaml COMPOSE_PROJECT_NAME=raftkv docker-compose": "raftkv_n1",
+    "docker-compose --env-file /dev/null": "raftkv_n1",
+    "docker-compose -f deploy/compose.yaml --project-directory .": "raftkv-closed_n1",
+    "COMPOSE_PROJECT_NAME=mine docker-compose": "mine_n1",
+    "COMPOSE_FILE=deploy/compose.yaml docker-compose": "raftkv-closed_n1",
     "COMPOSE_FILE=deploy/compose.yaml docker-compose -p mine": "mine_n1",
   };
   for (const [command, name] of Object.entries(volumes)) {
@@ -77,41 +75,33 @@ needs("docker-compose").test("the volumes keep their names in a folder of any na
   }
 });
 
-needs("docker-compose").test("Compose asks for the project if COMPOSE_FILE is set", async () => {
-  for (const prefix of WITH_COMPOSE_FILE) {
-    const config = () => shell(`${prefix} docker-compose config`, CHECKOUT);
-    await assertRejects(config, Error, "give -p raftkv (trial) or -p raftkv-closed");
-  }
-});
-
-needs("docker-compose").test("Compose removes neither cluster by a guess", async () => {
-  assertEquals(await projectsRemovedBy("docker-compose"), ["raftkv"]);
-  for (const prefix of WITH_COMPOSE_FILE) {
-    const projects = await projectsRemovedBy(`${prefix} docker-compose`);
-    assertEquals(projects.filter((name) => /^raftkv(-closed)?$/.test(name)), [], prefix);
-  }
-});
-
-needs("docker-compose1.29").test("1.29 gives a COMPOSE_FILE a separate project", async () => {
-  using directory = new TemporaryDirectory();
-  // Its `config` does not print the project.
-  const probe = 'services: { a: { image: "${COMPOSE_PROJECT_NAME}" } }';
-  Deno.writeTextFileSync(`${directory.path}/compose.yaml`, probe);
-  for (const [file, name] of Object.entries({ ".env": "raftkv", "deploy/.env": "raftkv-closed" })) {
-    cpSync(CHECKOUT + file, `${directory.path}/.env`);
-    const usual = await shell("docker-compose1.29 config", directory.path);
-    assertStringIncludes(usual, `image: ${name}\n`);
-    const chosen = await shell(
-      "COMPOSE_FILE=compose.yaml docker-compose1.29 config",
-      directory.path,
-    );
-    assertStringIncludes(chosen, `image: ${name}compose.yaml\n`);
+needs("docker-compose").test("Compose removes only the cluster of its file", async () => {
+  for (const [project, file] of Object.entries(FILES)) {
+    const commands = [
+      `cd ${dirname(file)} && docker-compose`,
+      `docker-compose -f ${file}`,
+      `COMPOSE_FILE=${file} docker-compose`,
+      `cd deploy && COMPOSE_FILE=../${file} docker-compose`,
+      `COMPOSE_FILE=${oldFileOf(project)} docker-compose`,
+    ];
+    for (const command of commands) {
+      assertEquals(await projectsRemovedBy(command), [project], command);
+    }
   }
 });
 
 needs("docker-compose1.29").test("docker-compose 1.29 accepts both files", async () => {
-  for (const file of ["compose.yaml", "deploy/compose.yaml"]) {
-    assertMatch(await shell(`docker-compose1.29 -f ${file} config`, CHECKOUT), /RAFTKV_ID: n1/);
+  for (const file of Object.keys(FILES).map(oldFileOf)) {
+    const config = await shell(`COMPOSE_FILE=${file} docker-compose1.29 config`, CHECKOUT);
+    assertStringIncludes(config, `context: ${Deno.realPathSync(CHECKOUT)}\n`);
+  }
+});
+
+Deno.test("the files for docker-compose 1.29 differ only in their head and their way to the root", () => {
+  const bodyOf = (file: string) => read(file).split("\nx-node:")[1]!;
+  for (const [project, file] of Object.entries(FILES)) {
+    const expected = bodyOf(file).replaceAll(/build: \.+/g, "build: ../../..");
+    assertEquals(bodyOf(oldFileOf(project)), expected);
   }
 });
 
