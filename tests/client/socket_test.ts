@@ -46,6 +46,7 @@ function clientOf(onFrame: (socket: FakeSocket, messages: readonly Message[]) =>
     endpoints: ["http://n1.test"],
     discover: false,
     timeoutMs: 200,
+    fetch: healthy,
     webSocket: () => {
       const socket = new FakeSocket(onFrame);
       sockets.push(socket);
@@ -147,6 +148,7 @@ Deno.test("a watch leaves a node that follows no leader any more", async () => {
     endpoints: ["http://n1.test", "http://n2.test"],
     discover: false,
     random: () => 0,
+    fetch: healthy,
     webSocket: (url) => {
       const isFirst = opened.push(new URL(url).hostname) === 1;
       return new FakeSocket((socket, [message]) => {
@@ -245,6 +247,7 @@ Deno.test("a signal that is aborted already ends a request before a socket is op
     endpoints: ["http://n1.test"],
     discover: false,
     timers: time,
+    fetch: healthy,
     webSocket: () => {
       opened += 1;
       return SILENT;
@@ -273,3 +276,8 @@ Deno.test("a client closes although a node never says goodbye", async () => {
   await time.run(kv.close());
   assertEquals(time.pending, 0);
 });
+
+/** Stands for `fetch`, by which a client checks its endpoints beside the sockets. */
+function healthy(): Promise<Response> {
+  return Promise.resolve(Response.json({ status: "ok" }));
+}
