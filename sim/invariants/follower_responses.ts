@@ -2,11 +2,12 @@
 
 import type { LogIndex, Message, NodeId, Term } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
+import type { NodeInput } from "../observe/observer.ts";
 import type { Rule } from "./rule.ts";
 
 /** Responses of a follower in a term. */
 export interface Responses {
-  /** When it last answered anything, by its leader's clock. */
+  /** When it last answered anything, or a long message advanced, by its leader's clock. */
   atMs: number;
   /** Whether it ever took an append. */
   hasAccepted: boolean;
@@ -40,6 +41,12 @@ export class FollowerResponses implements Rule {
       }
       default:
     }
+  }
+
+  onTold({ id, clock }: ObservableNode, input: NodeInput): void {
+    if (input.kind !== "part_arrived") return;
+    const responses = this.#terms.get(id)?.by.get(input.peer);
+    if (responses !== undefined) responses.atMs = clock.monotonicMs;
   }
 
   onCrashed(id: NodeId): void {

@@ -80,7 +80,8 @@ export class LostAppends implements Rule {
   }
 
   onTold({ clock, id }: ObservableNode, input: NodeInput): void {
-    if (input.kind !== "peer_up" && input.kind !== "peer_down") return;
+    const { kind } = input;
+    if (kind !== "peer_up" && kind !== "peer_down" && kind !== "part_arrived") return;
     const sent = this.#sent.get(id)?.get(input.peer);
     if (sent !== undefined) breakSilence(sent, clock.monotonicMs);
   }

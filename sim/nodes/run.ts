@@ -93,10 +93,10 @@ class Run {
     }
     if (disaster !== undefined) await this.#outlive(disaster, before);
     this.#residents.end();
-    for (const { name, run } of this.#storm.planned(LAST_PROCEDURES)) {
     for (const { name, run } of this.#storm.planned([SLOW_CATCH_UP])) {
       await this.#storm.finish(name, run, { afterMs: CATCH_UP_MS_MAX });
     }
+    for (const { name, run } of this.#storm.planned(LAST_PROCEDURES)) {
       await this.#storm.finish(name, run);
     }
   }

@@ -17,6 +17,7 @@ import { NODES } from "./families/nodes.ts";
 import { READS, READS_EXCUSED } from "./families/reads.ts";
 import { REPLICATION, REPLICATION_EXCUSED } from "./families/replication.ts";
 import { REPAIR, REPAIR_EXCUSED } from "./families/repair.ts";
+import { SLOW_LINKS } from "./families/slow_links.ts";
 import { STORAGE, STORAGE_EXCUSED } from "./families/storage.ts";
 import { TIME } from "./families/time.ts";
 import { WORKLOADS } from "./families/workloads.ts";
@@ -49,6 +50,7 @@ export const FAMILIES: Families = {
     mutants: CONDUCT,
     excused: CONDUCT_EXCUSED,
   },
+  slow_links: { title: "Slow links", mutants: SLOW_LINKS, excused: [] },
   kv: { title: "The store", mutants: KV, excused: KV_EXCUSED },
   limits: { title: "Sizes and quotas", mutants: LIMITS, excused: [] },
   access: { title: "Tokens, roles and the audit", mutants: ACCESS, excused: [] },
