@@ -94,7 +94,7 @@ async function restartWithRoom(job: Job, { form }: Backlog): Promise<void> {
   site.flags = {
     ...site.flags,
     "quota-bytes": `${64 * 2 ** 20}`,
-    "snapshot-log-bytes-min": `${form === "entries" ? 2 ** 30 : 100_000}`,
+    "snapshot-log-bytes-min": `${form === "entries" ? 32 * 2 ** 20 : 100_000}`,
   };
   for (const member of job.dice.shuffled(site.members)) {
     await shutDown(job, member);
