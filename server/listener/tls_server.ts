@@ -92,7 +92,7 @@ export class TlsServer {
   }
 }
 
-/** Where clients need no certificate, a session that cannot be declined is resumed. */
+/** A session that cannot be declined is resumed where clients need no certificate. */
 const RESUMED_ADVICE =
   "The TLS session was resumed: restart the client if it has a new certificate";
 
