@@ -31,7 +31,9 @@ export const MESH_LIMITS: MeshLimits = {
   keepaliveMs: 500,
   silentTicksMax: 6,
   stableTicks: 10,
-  sendBufferBytesMax: 8_388_608,
+  // Two of Raft's windows: a socket counts a write until its end, and the leader meanwhile refills the
+  // window. After a dropped append, a slow link would carry all later ones in vain.
+  sendBufferBytesMax: 20 * 1_048_576,
   closeMsMax: 1_000,
 };
 

@@ -2,6 +2,7 @@
 // certificates of its handshake for life, so a link that stayed on it would end with the old CA.
 // PROTOCOL.md describes the steps.
 
+import { MESH_LIMITS } from "./mesh_limits.ts";
 import { IGNORE_EVENTS, type PeerSocket, type PeerSocketHandlers } from "./peer_socket.ts";
 
 /** The headers of a dialer's request. Each has the link's random id. */
@@ -13,7 +14,7 @@ const RENEW = 0x23;
 const MOVED = 0x24;
 
 /** Bounds the frames that overtake the end of the old connection: twice a full send buffer. */
-export const HELD_BYTES_MAX = 16 * 1_048_576;
+export const HELD_BYTES_MAX = 2 * MESH_LIMITS.sendBufferBytesMax;
 /** The memory of a held frame besides its bytes. */
 const FRAME_COST_BYTES = 128;
 

@@ -1,4 +1,6 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertGreater } from "@std/assert";
+import { LIMITS } from "@raftkv/core";
+import { DEFAULT_FLOW_CONTROL } from "@raftkv/core/raft";
 import { MESH_LIMITS, type PeerSocket } from "@raftkv/transport";
 import { Channel, RECEIPT_DELAY_MS } from "../../transport/channel.ts";
 import { encodePingFrame } from "../../transport/frame.ts";
@@ -62,4 +64,9 @@ Deno.test("a channel that is released within a frame leaves no timer", () => {
   handlers.onRead!();
   channel.release();
   assertEquals(timers.pending, 0);
+});
+
+Deno.test("the send buffer takes a full window of appends beside one that is being written", () => {
+  const windowBytes = DEFAULT_FLOW_CONTROL.inFlightBytesMax + LIMITS.requestBytesMax;
+  assertGreater(MESH_LIMITS.sendBufferBytesMax, 2 * windowBytes);
 });
