@@ -13,7 +13,8 @@ import type { RequestOptions } from "./request_options.ts";
 /** The methods of a `Kv` about its cluster. */
 export interface ClusterMethods {
   /**
-   * Returns the state of all nodes, as one of them sees it.
+   * Returns the state of all nodes, as one of them sees it. With `compare`, the members first compare
+   * their contents.
    *
    * @example
    * ```ts
@@ -21,7 +22,7 @@ export interface ClusterMethods {
    * const down = (await kv.status()).nodes.filter((node) => !node.reachable);
    * ```
    */
-  status(options?: RequestOptions): Promise<ClusterStatusAnswer>;
+  status(options?: RequestOptions & { readonly compare?: boolean }): Promise<ClusterStatusAnswer>;
 
   /**
    * Returns the leader; waits during an election.

@@ -5,6 +5,7 @@
  */
 
 export { exchangeUrls } from "./raft/membership.ts";
+export { ContentsOutvotedError } from "./raft/errors.ts";
 export { isIncomingVoter } from "./raft/configuration.ts";
 export {
   APPLIED_VERSION,

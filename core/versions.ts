@@ -34,7 +34,8 @@ export type VersionName =
   | "storeId"
   | "machineVersions"
   | "resumableWatches"
-  | "logHistory";
+  | "logHistory"
+  | "contentHashes";
 
 /** All versions, oldest first. From `deadlines` on, the command `set_version` begins each. */
 export const VERSIONS: Readonly<Record<VersionName, Version>> = {
@@ -56,6 +57,8 @@ export const VERSIONS: Readonly<Record<VersionName, Version>> = {
   resumableWatches: { state: 8, peer: 9 },
   /** The beginning of the log and of its recent terms, in the headers of snapshots. A restore skips ids of leases. */
   logHistory: { state: 9, peer: 10 },
+  /** Members compare the hashes of their contents. Log and snapshots have no change. */
+  contentHashes: { state: 10, peer: 11 },
 };
 
 /** The newest version that this release reads. */

@@ -1,5 +1,6 @@
 // `raftkv health`: checks each node.
 
+import { KvError } from "@raftkv/client";
 import { describeOnset, type Finding } from "@raftkv/core/api/findings";
 import { describeStore } from "@raftkv/core/identity/internal";
 import type { Command, Invocation } from "../command.ts";
@@ -7,6 +8,7 @@ import { endpointsOf, namedEndpointsOf, requestEach } from "../connect/connectio
 import { CommandFailure, UsageError } from "../failures.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import type { Style } from "../terminal/style.ts";
+import { compareContents, describeComparison, hasDifference } from "./health/comparison.ts";
 import { type Split, splitsIn } from "./health/splits.ts";
 import { survey, viewsIn, withoutUnusedEndpoints } from "./health/survey.ts";
 import { judge, type NodeHealth } from "./health/verdict.ts";
@@ -23,13 +25,17 @@ export const healthCommand: Command = {
       summary: "also exit with code 1 on a finding of this level or above: critical or warning",
     },
     { name: "strict", summary: "the same as --fail-on warning" },
+    {
+      name: "compare",
+      summary: "compare the members' contents now, and exit with code 1 if they differ",
+    },
   ],
   details: [
     "Exits with code 1 unless all nodes respond, can serve requests and belong to one store with " +
     "one leader. A cluster with a full disk or memory quota refuses writes, but still serves reads " +
     "and deletes: to fail then too, use --fail-on critical.",
     "Then lists the findings, each with its remedy: silent members, cut links, versions, clocks, " +
-    "certificates, quota, disks, slow syncs, backups and open ports. Findings cover all members, " +
+    "contents, certificates, quota, disks, slow syncs, backups and open ports. Findings cover all members, " +
     "and need a token if the cluster requires one. Without it, --fail-on fails.",
   ],
   examples: [
@@ -48,6 +54,8 @@ export const healthCommand: Command = {
 async function health(invocation: Invocation): Promise<ExitCode> {
   const { output } = invocation;
   const failing = failingLevelsIn(invocation);
+  const comparison = invocation.flags.has("compare") ? await compareContents(invocation) : null;
+  const compared = comparison instanceof KvError ? null : comparison;
   const responses = await survey(
     endpointsOf(invocation),
     (urls, request) => requestEach(invocation, request, { urls }),
@@ -58,14 +66,17 @@ async function health(invocation: Invocation): Promise<ExitCode> {
   const reasons = new Set(views.flatMap(({ unchecked }) => unchecked ?? []));
   const lines = [
     ...nodes.map((node) => describeNodeHealth(node, output.style)),
+    ...compared === null ? [] : [describeComparison(compared)],
     ...findings.map((finding) => describeFinding(finding, output.style)),
   ];
-  await output.result({ json: nodes, text: lines.join("\n") });
+  const json = nodes.map((node) => ({ ...node, comparison: compared?.comparison }));
+  await output.result({ json, text: lines.join("\n") });
   for (const reason of reasons) await output.note(`cannot look for findings: ${reason}`);
   // A split that is found elsewhere must not fail the probe of a sound node.
   const [split] = splitsIn(views);
   if (split?.kind === "stores") throw differentClusters(split);
-  if (split !== undefined) return EXIT.failed;
+  if (comparison instanceof KvError) throw comparison;
+  if (split !== undefined || (compared !== null && hasDifference(compared))) return EXIT.failed;
   const hasTrouble = reasons.size > 0 || findings.some(({ level }) => failing.includes(level)) ||
     nodes.some((node) => "status" in node && node.refusesWrites !== undefined);
   const isClean = failing.length === 0 || !hasTrouble;

@@ -17,6 +17,7 @@ export type { Finding, Onset };
 /** Returns the findings in the status of a cluster, critical ones first. */
 export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
   const all = [
+    ...differentContents(status),
     ...[silentMembers, waitingLearners, versions, clocks, smallHosts, quota, backupFindings]
       .flatMap((check) => check(status)),
     ...[certificate, credentials, disk, unsavedState, syncs, openPort].flatMap((check) =>
@@ -93,6 +94,25 @@ function silentMembers(
     nodeId: id,
     ...since && { since },
   }));
+}
+
+function differentContents({ nodes }: ClusterStatusAnswer): readonly Finding[] {
+  const reports = nodes.flatMap(({ host }) => host?.difference ?? []);
+  const difference = reports.find(({ hasMajority }) => hasMajority) ?? reports[0];
+  if (difference === undefined) return [];
+  const sides = difference.sides.map(({ members }) => members.join(", "));
+  const agreedRevision = Math.max(...reports.map(({ agreedRevision = 0 }) => agreedRevision));
+  return [{
+    kind: "member",
+    level: "critical",
+    problem: `The contents of the members differ: ${sides.join(" against ")}.` +
+      (agreedRevision === 0 ? "" : ` They last agreed at revision ${agreedRevision}.`),
+    remedy: difference.hasMajority
+      ? `Keep the data directory of ${sides.slice(1).join(", ")}, which may hold the last good ` +
+        "copy. Test the memory of the hosts, and then replace the outvoted side."
+      : "No side has a majority, so all keep serving. Save each side with raftkv snapshot save FILE " +
+        "--node URL. Then start the missing voters, or replace the side whose data is wrong.",
+  }];
 }
 
 function waitingLearners({ nodes, leaderId }: ClusterStatusAnswer): readonly Finding[] {

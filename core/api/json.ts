@@ -343,6 +343,18 @@ export interface HostJson extends TypeOf<"Host"> {
     /** Whether the program has lost the state, so that only a replay of the log brings it back. */
     readonly isLost: boolean;
   };
+  /** The members whose contents it has seen to differ; left out if there are none. */
+  readonly difference?: {
+    /** The members, grouped by their contents. */
+    readonly sides: readonly {
+      /** The ids of members with equal contents. */
+      readonly members: readonly string[];
+    }[];
+    /** Whether the first side is a majority of the voters, so that the others stop. */
+    readonly hasMajority: boolean;
+    /** The revision at which all members last agreed; left out if they have not since the node's start. */
+    readonly agreedRevision?: number;
+  };
 }
 
 /** Response to `GET /cluster/status`. */
@@ -395,6 +407,16 @@ export interface ClusterStatusAnswer extends ResponseOf<"status"> {
      * @see {@linkcode Onset}
      */
     readonly shortOfRoom?: TypeOf<"Onset">;
+  };
+  /** The result of the comparison that `compare` has asked for. */
+  readonly comparison?: {
+    /** The log index at which the members have hashed their contents. */
+    readonly index: number;
+    /** The members that took part. There is one side if they agree. */
+    readonly sides: readonly {
+      /** The ids of members with equal contents. */
+      readonly members: readonly string[];
+    }[];
   };
 }
 

@@ -1,5 +1,6 @@
 // The tag and the fields of each message between nodes, in the order of their bytes.
 
+import type { ComparisonRound } from "../raft/comparison_message.ts";
 import type { Member } from "../raft/configuration.ts";
 import type { LogIndex, NodeId, ReadRound, Term } from "../raft/ids.ts";
 import type { NewMember } from "../raft/membership.ts";
@@ -190,6 +191,8 @@ const status = struct<NodeStatus>({
   revision: varint,
 });
 
+const comparisonRound = struct<ComparisonRound>({ term, number: varint, index });
+
 /** The layout of a message, without the version in front of it. */
 export const MESSAGE: Layout<Message> = union<Message, "type">({
   key: "type",
@@ -250,4 +253,7 @@ export const MESSAGE: Layout<Message> = union<Message, "type">({
   },
   host_report: { tag: 49, fields: { host: text } },
   machine_report: { tag: 50, fields: { versionMax: varint } },
+  comparison_request: { tag: 51, fields: {} },
+  comparison_start: { tag: 52, fields: { round: comparisonRound } },
+  comparison_hash: { tag: 53, fields: { round: comparisonRound, hash: text, workMs: duration } },
 });

@@ -36,6 +36,23 @@ export class StateDivergedError extends Error {
   }
 }
 
+/** A majority of the voters have other contents than this node. It may still be the one that is right. */
+export class ContentsOutvotedError extends StateDivergedError {
+  /** Takes the hashes of all members, with that of this node. */
+  constructor(
+    { index, hashes, nodeId }: {
+      readonly index: LogIndex;
+      readonly hashes: ReadonlyMap<NodeId, string>;
+      readonly nodeId: NodeId;
+    },
+  ) {
+    const heard = new Map(hashes.entries().filter(([member]) => member !== nodeId));
+    super({ index, own: hashes.get(nodeId)!, heard });
+    this.message += ". A majority has other contents. Keep this data directory, which may hold " +
+      "the last good copy, test the host's memory, and replace the member";
+  }
+}
+
 /**
  * The leader has another entry where this node has a committed one. A member was started on an
  * older copy of its directory, so that a majority elected a leader without that entry. This node

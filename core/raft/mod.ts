@@ -131,6 +131,7 @@ export type {
   ReportRequest,
   ReportResponse,
 } from "./report_message.ts";
+export type { ComparisonMessage, ComparisonRound, ContentHash } from "./comparison_message.ts";
 export { quorumValue } from "./quorum.ts";
 
 // Earlier names. Programs that use them keep working.

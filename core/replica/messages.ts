@@ -1,5 +1,6 @@
 // Inputs and outputs of a replica. The host passes them between the replica and clients, peers and disk.
 
+import type { ComparisonRound, ContentHash } from "../raft/comparison_message.ts";
 import type { Configuration, Member } from "../raft/configuration.ts";
 import type { BatchId, LogIndex, LogPosition, NodeId, Term } from "../raft/ids.ts";
 import type { MembershipChange, MembershipRefusal } from "../raft/membership.ts";
@@ -70,6 +71,14 @@ export type Input =
   }
   /** An operator's request for a snapshot of the present state. */
   | { readonly kind: "take_snapshot"; readonly requestId: RequestId; readonly deadlineMs: number }
+  /** An operator's request that the members compare their contents now. */
+  | {
+    readonly kind: "compare_contents";
+    readonly requestId: RequestId;
+    readonly deadlineMs: number;
+  }
+  /** The host has finished a `hash_contents` task. */
+  | { readonly kind: "contents_hashed" } & ContentHash
   /** Storage has written and synced a batch. */
   | { readonly kind: "persisted"; readonly ticket: BatchId }
   /** The connection to a peer opened. `incarnation` identifies the peer's data directory. */
@@ -140,6 +149,12 @@ export type StorageTask =
     readonly point: SnapshotPoint;
     readonly slices: Iterable<Uint8Array>;
   }
+  | {
+    /** Runs the steps beside other work. The host may drop it for a later one. */
+    readonly kind: "hash_contents";
+    readonly round: ComparisonRound;
+    readonly steps: Iterator<unknown, string>;
+  }
   /** Deletes the log entries up to `through`. */
   | { readonly kind: "compact"; readonly through: LogIndex };
 
@@ -159,6 +174,27 @@ export interface Corruption {
   readonly lost: readonly LogPosition[];
   /** Whether the state before the first log entry is missing, so that the node needs a snapshot. */
   readonly isStateLost: boolean;
+}
+
+/** The results of the comparisons of contents that a node has seen since its start. */
+export interface ContentStatus {
+  /** Whether the members compare their contents regularly. */
+  readonly isCompared: boolean;
+  /** The last round in which all members had the same hash. */
+  readonly agreement: ContentAgreement | null;
+  /** The members that differ, grouped by their hashes. A majority of the voters is the first side. */
+  readonly difference: {
+    readonly sides: readonly (readonly NodeId[])[];
+    readonly hasMajority: boolean;
+  } | null;
+}
+
+/** A round in which all members had the same contents. */
+export interface ContentAgreement {
+  /** The revision of those contents. */
+  readonly revision: number;
+  /** The beginning of the round, by this node's monotonic clock. */
+  readonly beganMs: number;
 }
 
 /** The reason why a request failed: a code of `core/api/failures.ts`. */
@@ -214,6 +250,13 @@ export type Reply<Result> =
   }
   /** A snapshot with all entries that were applied at the time of the request is durable. */
   | { readonly kind: "snapshot_taken"; readonly requestId: RequestId; readonly meta: SnapshotMeta }
+  /** The members that have hashed their contents at `index`, grouped by their hashes. */
+  | {
+    readonly kind: "contents_compared";
+    readonly requestId: RequestId;
+    readonly index: LogIndex;
+    readonly sides: readonly (readonly NodeId[])[];
+  }
   | { readonly kind: "failed"; readonly requestId: RequestId; readonly reason: RequestFailure };
 
 /** Timings of a write. */

@@ -13,6 +13,8 @@ export {
 export type { Fence, RosterAnswer } from "../identity/roster.ts";
 export { healingChange } from "./healing.ts";
 export type {
+  ContentAgreement,
+  ContentStatus,
   Corruption,
   Input,
   MemberStatus,

@@ -5,6 +5,7 @@ import type { RaftNode } from "../raft/node.ts";
 import { AdminRequests } from "./admin_requests.ts";
 import { AppliedRecorder } from "./applied_recorder.ts";
 import { CatchUp } from "./catch_up.ts";
+import { ContentChecker } from "./content_checker.ts";
 import { CorruptionChecker } from "./corruption_checker.ts";
 import { MemberReports } from "./member_reports.ts";
 import { OpenRequests } from "./open_requests.ts";
@@ -31,6 +32,7 @@ export class ReplicaParts<Result> {
   readonly recorder: AppliedRecorder = new AppliedRecorder();
   readonly queries: StatusQueries;
   readonly checker: CorruptionChecker;
+  readonly contents: ContentChecker;
   readonly admin: AdminRequests;
   readonly snapshots: Snapshots;
   readonly removal: RemovalDetector;
@@ -63,6 +65,8 @@ export class ReplicaParts<Result> {
     this.catchUp = new CatchUp(node, { lastApplied, timing, reads: this.reads, output });
     this.queries = new StatusQueries(this.patienceMs, output);
     this.checker = new CorruptionChecker(machine, { heartbeatMs, output });
+    const { hashContents, now: { monotonicMs: nowMs } } = options;
+    this.contents = new ContentChecker({ node, machine, hashContents, output, nowMs });
     this.maintenance = new PeriodicCommands(machine, { heartbeatMs, random: options.random });
     this.repairs = new Repairs(node, { heartbeatMs, output });
     this.reports = reporting === undefined

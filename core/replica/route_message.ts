@@ -49,6 +49,10 @@ export function routeMessage<Result>(
       return parts.reports?.onMessage(from, message, now);
     case "state_hash":
       return parts.checker.onMessage(from, message, stateIndex);
+    case "comparison_request":
+    case "comparison_start":
+    case "comparison_hash":
+      return parts.contents.onMessage(from, message, { ...timing, appliedIndex: stateIndex });
     case "entries_request":
     case "entries_response":
     case "snapshot_supply":

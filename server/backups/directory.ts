@@ -10,7 +10,7 @@ import {
   type Relation,
 } from "@raftkv/core/identity/internal";
 import type { SnapshotPoint } from "@raftkv/core/raft";
-import type { StateRestorer } from "@raftkv/core/replica";
+import type { ContentStatus, StateRestorer } from "@raftkv/core/replica";
 import {
   BackupDamagedError,
   type BackupHeader,
@@ -45,6 +45,7 @@ export interface BackupDirectoryOptions {
   readonly directory: string;
   readonly host: Host;
   readonly machine: BackedUpMachine;
+  readonly contents: ContentStatus;
   /** Abandons the file that is being written or read. */
   readonly signal: AbortSignal;
   /** Called whenever the disk has responded. */
@@ -60,6 +61,8 @@ export const TRUSTING: StateRestorer = { push() {}, finish() {} };
 interface Examined {
   /** The point in its header; undefined if that is damaged. */
   readonly point: SnapshotPoint | undefined;
+  /** The monotonic time at which the node first saw it. */
+  readonly seenMs: number;
   /** Its relation to the history of the node's store, once the node has compared them. */
   relation?: Relation;
   /** Its size when it last loaded. */
@@ -203,7 +206,7 @@ export class BackupDirectory {
       readonly draft: string;
     },
   ): Promise<string> {
-    const { directory, machine, host: { disk } } = this.#options;
+    const { directory, machine, host: { disk, clock } } = this.#options;
     const path = scheduledPath(directory, header, { storeId });
     if (this.#marked.has(path)) throw new Error("Skipped: A backup of a lost history has its name");
     await writeBackup(this.#paced(encodeBackup(header, slices)), {
@@ -216,7 +219,12 @@ export class BackupDirectory {
     if (storeId === null) this.#written.add(path);
     this.#damaged.delete(path);
     const soundBytes = await this.sizeBytesOf({ path });
-    this.#examined.set(path, { point: header.point, relation: "same", soundBytes });
+    this.#examined.set(path, {
+      point: header.point,
+      seenMs: clock.nowMs(),
+      relation: "same",
+      soundBytes,
+    });
     await this.list();
     this.#verified = path;
     return path;
@@ -225,18 +233,30 @@ export class BackupDirectory {
   /**
    * Returns the backups that the node may delete, damaged ones first and then the oldest: all of this store
    * but the latest that loads. It reads that one, since a file may have been damaged after it was written.
+   *
+   * The members may differ without knowing it yet, so the last backup from before their last agreement stays,
+   * too, or the oldest if the node knows of none. It goes only for `space`, last, and while no difference stands.
    */
-  async expendable(): Promise<readonly ScheduledBackup[]> {
+  async expendable(purpose: "rotation" | "space"): Promise<readonly ScheduledBackup[]> {
+    const { contents, host, directory } = this.#options;
     const own = this.rotated;
-    if (own.length <= 1) return [];
+    const latestFirst = own.toReversed();
+    const agreedFirst = contents.isCompared
+      ? [...latestFirst.filter((backup) => this.#precedesAgreement(backup)), ...own]
+      : [];
+    const keepsAgreed = purpose === "rotation" || contents.difference !== null;
+    const mayStay = (backup: ScheduledBackup) =>
+      backup === latestFirst[0] || (keepsAgreed && backup === agreedFirst[0]);
+    if (own.every((backup) => mayStay(backup) && !this.isDamaged(backup))) return [];
     // A process that was killed may have left the latest with a name that a power cut takes away.
-    await this.#options.host.disk.syncDirectory(this.#options.directory);
-    for (const kept of own.toReversed()) {
-      if (!await this.#isGood(kept)) continue;
-      const rank = (backup: ScheduledBackup) => this.isDamaged(backup) ? 0 : 1;
-      return own.filter((backup) => backup !== kept).sort((a, b) => rank(a) - rank(b));
-    }
-    return [];
+    await host.disk.syncDirectory(directory);
+    const latest = await this.#firstGood(latestFirst);
+    if (latest === undefined) return [];
+    const agreed = await this.#firstGood(agreedFirst);
+    const rank = (backup: ScheduledBackup) =>
+      this.isDamaged(backup) ? 0 : backup === agreed ? 2 : 1;
+    return own.filter((backup) => backup !== latest && !(keepsAgreed && backup === agreed))
+      .sort((a, b) => rank(a) - rank(b));
   }
 
   /** Deletes a backup that {@linkcode BackupDirectory.expendable} has returned. */
@@ -253,6 +273,19 @@ export class BackupDirectory {
     const status = await this.#options.host.disk.stat(path);
     this.#options.onProgress();
     return status?.sizeBytes ?? 0;
+  }
+
+  /** No date decides this, since another member with another clock may have written the file. */
+  #precedesAgreement({ path, revision }: ScheduledBackup): boolean {
+    const { agreement } = this.#options.contents;
+    return agreement !== null && revision <= agreement.revision &&
+      this.#examined.get(path)!.seenMs <= agreement.beganMs;
+  }
+
+  async #firstGood(backups: readonly ScheduledBackup[]): Promise<ScheduledBackup | undefined> {
+    for (const backup of backups) {
+      if (await this.#isGood(backup)) return backup;
+    }
   }
 
   #isOfStore(backup: ScheduledBackup): boolean {
@@ -276,16 +309,16 @@ export class BackupDirectory {
   }
 
   async #examine(path: string): Promise<void> {
-    const { host: { disk }, onProgress } = this.#options;
+    const { host: { disk, clock }, onProgress } = this.#options;
     if (this.#examined.get(path)?.point !== undefined) return;
     try {
       const { point } = await readHeader(disk, path);
-      this.#examined.set(path, { point });
+      this.#examined.set(path, { point, seenMs: clock.nowMs() });
       this.#damaged.delete(path);
     } catch (error) {
       // The file is gone, or is of another user or a later release. The next listing tries again.
       if (!(error instanceof BackupDamagedError) || this.#examined.has(path)) return;
-      this.#examined.set(path, { point: undefined });
+      this.#examined.set(path, { point: undefined, seenMs: clock.nowMs() });
       this.#onDamaged(path, error);
     } finally {
       onProgress();

@@ -8,6 +8,7 @@ import { resolve } from "node:path";
 import { ApiError, type BackupDirectoryJson } from "@raftkv/core/api";
 import { areTwoClusters, isRestored, type RunningStore } from "@raftkv/core/identity/internal";
 import type { BackupState, NodeId } from "@raftkv/core/raft";
+import type { ContentStatus } from "@raftkv/core/replica";
 import { NoSpaceError } from "@raftkv/storage";
 import { isOutOfSpace } from "@raftkv/storage/internal";
 import type { BackupConfig } from "../config/backup_settings.ts";
@@ -24,6 +25,7 @@ import { storesOf } from "./stores.ts";
 export interface ScheduledBackupsOptions extends BackupConfig {
   readonly service: Pick<ClusterService, "nodeId" | "clusterId" | "members" | "capture">;
   readonly machine: BackedUpMachine;
+  readonly contents: ContentStatus;
   /** Returns the most bytes that a backup of the state takes, once the service has captured that. */
   readonly sizeBytesMax: () => number;
   /** Returns the needs of the data directory; null if the node has none. */
@@ -228,7 +230,7 @@ export class ScheduledBackups {
     let spareBytes = await spareBytesIn(directory, { disk, data: dataNeeds() });
     if (spareBytes >= sizeBytes) return true;
     const sizes = new Map<ScheduledBackup, number>();
-    for (const backup of await this.#directory.expendable()) {
+    for (const backup of await this.#directory.expendable("space")) {
       sizes.set(backup, await this.#directory.sizeBytesOf(backup));
     }
     const fits = sizes.values().reduce((sum, size) => sum + size, spareBytes) >= sizeBytes;
@@ -242,7 +244,7 @@ export class ScheduledBackups {
   }
 
   async #removeOldestForRoom(): Promise<void> {
-    const [oldest] = await this.#directory.expendable();
+    const [oldest] = await this.#directory.expendable("space");
     if (oldest === undefined) return;
     await this.#directory.remove(oldest);
     this.#isCutShort = true;
@@ -254,7 +256,7 @@ export class ScheduledBackups {
     const excess = this.#directory.rotated.length - this.#options.keep;
     if (excess >= 0) this.#isCutShort = false;
     if (excess <= 0) return;
-    const expendable = await this.#directory.expendable();
+    const expendable = await this.#directory.expendable("rotation");
     for (const backup of expendable.slice(0, excess)) await this.#directory.remove(backup);
   }
 

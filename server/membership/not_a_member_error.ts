@@ -69,6 +69,14 @@ export function explainSetBack({ id, url }: Member): string {
     `has its data, run ${RECOVER} on this one`;
 }
 
+/** Returns why a node whose contents differed must not serve again, and the ways out. */
+export function explainOutvoted({ id, url }: Member): string {
+  return "A majority had other contents. Keep this directory, which may hold the last good copy, " +
+    "and test the host's memory. Then replace the node, with an empty directory: raftkv serve " +
+    `--join URL --replaces ${id} --advertise ${url}. If the majority is wrong, stop it and run ` +
+    `${RECOVER} on this directory`;
+}
+
 const REMOVED = "It was removed, or replaced. To add it again, start it with --join and an empty " +
   "directory; with --heal on, an empty directory is enough if --cluster names a member";
 

@@ -64,6 +64,10 @@ export type NodeEvent =
   | { readonly kind: "clock_skew"; readonly peer: NodeId; readonly skewMs: number }
   /** The clock of a peer agrees with this node's again. */
   | { readonly kind: "clocks_agree"; readonly peer: NodeId }
+  /** Members have different contents. Those of one side have the same. */
+  | { readonly kind: "contents_differ"; readonly sides: readonly (readonly string[])[] }
+  /** Those members agree again, or one side has left the cluster. */
+  | { readonly kind: "contents_agree" }
   /** The node's state has this version. Releases that do not know it cannot be members. */
   | { readonly kind: "cluster_version"; readonly version: number }
   /** The node cannot accept all connections, and goes on. Reported at most every ten seconds. */

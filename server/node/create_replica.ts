@@ -2,7 +2,7 @@
 
 import type { Random, Storage } from "@raftkv/core";
 import { VERSIONS } from "@raftkv/core/internal";
-import { STATE_VERSIONS } from "@raftkv/core/kv";
+import { KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
 import { type Configuration, DEFERRING_FLOW_CONTROL, type NodeId } from "@raftkv/core/raft";
 import { Replica, type StateMachine } from "@raftkv/core/replica";
 import type { NodeConfig } from "../config/config.ts";
@@ -39,6 +39,7 @@ export function createReplica<Result>(parts: ReplicaSources<Result>): Replica<Re
     id: parts.nodeId,
     ...incarnation === undefined ? {} : { incarnation },
     machine,
+    ...machine instanceof KvStateMachine && { hashContents: () => machine.hashContents() },
     mayHaveChanged: isOfProgram,
     random: parts.random,
     now: instantOf(parts.host.clock),

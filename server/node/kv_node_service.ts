@@ -1,6 +1,7 @@
 // The service of a node that replicates the key-value store: its writes, reads and revisions.
 
-import { lacksMemory } from "@raftkv/core/internal";
+import { invariant } from "@raftkv/core";
+import { lacksMemory, VERSIONS } from "@raftkv/core/internal";
 import {
   type Command,
   type CommandResult,
@@ -24,7 +25,7 @@ import { ClusterVersion } from "../service/requests/cluster_version.ts";
 import { AuditLog } from "../auth/audit_log.ts";
 import { Guard } from "../auth/guard.ts";
 import { majorityDateMs } from "../auth/majority_date.ts";
-import type { MemoryJson } from "@raftkv/core/api";
+import type { MemoryJson, TypeOf } from "@raftkv/core/api";
 import { Semaphore, WriteQueue } from "../flow/mod.ts";
 
 /** Dependencies of the service of a store. */
@@ -120,6 +121,19 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     callbacks: Callbacks<KvReader>,
   ): void {
     this.#reads.readThen(consistency, options, callbacks);
+  }
+
+  async compareContents(limit: TimeLimit): Promise<TypeOf<"ContentComparison">> {
+    const { state: version } = VERSIONS.contentHashes;
+    const left = this.clusterVersion >= version ? limit : await new Promise<TimeLimit>(
+      (resolve, reject) => this.version.await(version, limit, { resolve, reject }),
+    );
+    const reply = await this.requests.replyTo(
+      left,
+      (requestId, deadlineMs) => ({ kind: "compare_contents", requestId, deadlineMs }),
+    );
+    invariant(reply.kind === "contents_compared", "a comparison ends in its sides");
+    return { index: reply.index, sides: reply.sides.map((members) => ({ members })) };
   }
 
   /**

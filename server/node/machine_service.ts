@@ -71,6 +71,11 @@ export class MachineService<Result> extends NodeService<Result> {
     else this.awaitState(options).then(resolve, reject);
   }
 
+  compareContents(): Promise<never> {
+    const message = "The members of a program's state machine compare only commands and results.";
+    return Promise.reject(new ApiError("invalid_argument", message));
+  }
+
   /** @throws {ApiError} if the node has not caught up since its start, or lost its state to damage */
   requireState(): void {
     if (this.isStateLost) throw stateLostFailure();

@@ -2,9 +2,11 @@
 // and its replies end them.
 
 import { ApiError, invariant, type Storage } from "@raftkv/core";
+import type { TypeOf } from "@raftkv/core/api";
 import { appliedVersionOf, oldestPeerProtocolFor, VERSIONS } from "@raftkv/core/internal";
 import type { Member, NodeId, NodeStatus, SnapshotMeta } from "@raftkv/core/raft";
 import type {
+  ContentStatus,
   Input,
   MemberStatus,
   ReceivedReport,
@@ -101,6 +103,8 @@ export abstract class NodeService<Result> implements ClusterService {
     callbacks: Callbacks<unknown>,
   ): void;
 
+  abstract compareContents(limit: TimeLimit): Promise<TypeOf<"ContentComparison">>;
+
   /** The oldest version of the peer protocol whose nodes can read the state. */
   get peerVersionMin(): number {
     return oldestPeerProtocolFor(this.clusterVersion);
@@ -176,6 +180,10 @@ export abstract class NodeService<Result> implements ClusterService {
 
   get reports(): ReadonlyMap<NodeId, ReceivedReport> {
     return this.#options.replica.reports;
+  }
+
+  get contents(): ContentStatus {
+    return this.#options.replica.contents;
   }
 
   status(): NodeStatus {

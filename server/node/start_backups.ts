@@ -48,6 +48,7 @@ export function startBackups(
     host,
     service,
     machine: backedUp,
+    contents: service.contents,
     // A backup is no larger than the store is in memory.
     sizeBytesMax: () => service.memory?.usedBytes ?? service.stateBytes,
     dataNeeds,

@@ -26,13 +26,18 @@ import type {
   SnapshotMeta,
   Term,
 } from "@raftkv/core/raft";
-import type { MemberStatus, ReceivedReport, StateSnapshot } from "@raftkv/core/replica";
+import type {
+  ContentStatus,
+  MemberStatus,
+  ReceivedReport,
+  StateSnapshot,
+} from "@raftkv/core/replica";
 import type { Caller, Command, CommandResult, KvReader } from "@raftkv/core/kv";
 import type { Consistency, ResponseInfo } from "./response_info.ts";
 import type { AuditLog } from "../auth/audit_log.ts";
 import type { Guard } from "../auth/guard.ts";
 import type { Monitor } from "../monitor/monitor.ts";
-import type { HostJson, MemoryJson } from "@raftkv/core/api";
+import type { HostJson, MemoryJson, TypeOf } from "@raftkv/core/api";
 import type { ByteBudget, Pipeline } from "../flow/mod.ts";
 import type { RevisionFeed } from "./watches/revision_feed.ts";
 import type { Host } from "../host/host.ts";
@@ -147,6 +152,8 @@ export interface ClusterService {
   readonly storeId: string | null;
   /** The latest reports of this node and its connected peers. */
   readonly reports: ReadonlyMap<NodeId, ReceivedReport>;
+  /** The results of the comparisons of contents. */
+  readonly contents: ContentStatus;
   /** Checks the permissions of callers. */
   readonly guard: Guard;
   /** The memory for large requests and responses. */
@@ -173,6 +180,13 @@ export interface ClusterService {
    * @throws {ApiError} if the disk has no space for it, or it takes too long
    */
   takeSnapshot(limit: TimeLimit): Promise<SnapshotMeta>;
+
+  /**
+   * Has all members compare their contents now.
+   *
+   * @throws {ApiError} if the cluster cannot compare, or it takes too long
+   */
+  compareContents(limit: TimeLimit): Promise<TypeOf<"ContentComparison">>;
 
   /** Returns the node's view of itself. */
   status(): NodeStatus;

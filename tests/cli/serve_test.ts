@@ -39,7 +39,7 @@ Deno.test("a node by itself serves until it is told to stop", async () => {
     assertEquals(await code, 0);
     assertMatch(
       surroundings.stdout.text,
-      /Z INFO {2}n1 n1 leads in term 1\n.* cluster version is 9\n\d{4}-\S+Z INFO {2}n1 stopped\n$/,
+      /Z INFO {2}n1 n1 leads in term 1\n.* cluster version is 10\n\d{4}-\S+Z INFO {2}n1 stopped\n$/,
     );
     assertEquals(surroundings.isListening, false);
   }

@@ -1,6 +1,6 @@
 // A node that commits at once: the real state machine without a log around it.
 
-import { ApiError } from "@raftkv/core/api";
+import { ApiError, type TypeOf } from "@raftkv/core/api";
 import {
   type Command,
   type CommandResult,
@@ -50,6 +50,7 @@ export class FakeService implements KvService {
   readonly clusterVersion = 1;
   readonly stateBytes = 0;
   readonly memory = { usedBytes: 0, historyBytes: 0, quotaBytes: 2 ** 30, level: "ok" } as const;
+  readonly contents = { isCompared: false, agreement: null, difference: null };
   readonly reports = new Map();
   /** The members in force. */
   configuration: Configuration = configurationOf(
@@ -151,6 +152,10 @@ export class FakeService implements KvService {
     const last = { index: this.#index as LogIndex, term: 7 as Term };
     const point = { last, configuration: configurationOf(this.members()) };
     return { point, revision, storeId: this.storeId, slices: this.#machine.snapshot() };
+  }
+
+  compareContents(): Promise<TypeOf<"ContentComparison">> {
+    return Promise.resolve({ index: 1, sides: [{ members: [this.nodeId] }] });
   }
 
   async takeSnapshot(limit: TimeLimit): Promise<SnapshotMeta> {

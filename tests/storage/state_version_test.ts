@@ -67,9 +67,9 @@ Deno.test("a future version is refused without a write, and a damaged version is
   const name = segmentsOn(vfs).at(-1)!;
   const bytes = vfs.readFile(PATH, name);
   vfs.beforeOperation = ({ kind }) => assert(false, kind);
-  vfs.writeFile(PATH, { name, bytes: asOfVersion(10, bytes) });
-  await assertRejects(() => open(vfs), UnsupportedFormatError, "10, the newest known here is 9");
-  for (const version of [1, 2, 11]) {
+  vfs.writeFile(PATH, { name, bytes: asOfVersion(11, bytes) });
+  await assertRejects(() => open(vfs), UnsupportedFormatError, "11, the newest known here is 10");
+  for (const version of [1, 2, 12]) {
     vfs.writeFile(PATH, { name, bytes: bytes.with(8, version) });
     await assertRejects(() => open(vfs), LostLogError, "which the checksum contradicts");
   }

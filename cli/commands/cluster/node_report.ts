@@ -39,7 +39,7 @@ export type NodeReport =
     >
   >
   | AsReport<Extract<NodeEvent, { kind: "clock_skew" | "clocks_agree" | "cluster_version" }>>
-  | AsReport<Extract<NodeEvent, { kind: `memory_${string}` }>>
+  | AsReport<Extract<NodeEvent, { kind: `memory_${string}` | `contents_${string}` }>>
   | { readonly event: "faulty_credentials"; readonly reason: string }
   | AsReport<Extract<NodeEvent, { kind: `backup_${string}` }>>
   | { readonly event: "internal_error"; readonly message: string }
@@ -99,6 +99,7 @@ export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
   stopped: "info",
   cluster_version: "info",
   clocks_agree: "info",
+  contents_agree: "info",
   memory_ok: "info",
   backup_saved: "info",
   memory_high: "warn",
@@ -113,6 +114,7 @@ export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
   not_reloaded: "warn",
   faulty_credentials: "warn",
   damaged: "error",
+  contents_differ: "error",
   short_of_room: "error",
   memory_full: "error",
   backup_failed: "error",
@@ -162,6 +164,10 @@ export function describeReport(report: NodeReport, node: string | null): string 
       return describeSkew(report);
     case "clocks_agree":
       return `the clock of ${report.peer} agrees again`;
+    case "contents_differ":
+      return `the contents differ: ${report.sides.map((ids) => ids.join(", ")).join(" against ")}`;
+    case "contents_agree":
+      return "the contents of the members agree again";
     case "cluster_version":
       return `the cluster version is ${report.version}`;
     case "unprotected":

@@ -43,7 +43,7 @@ export const CLUSTER_OPERATIONS = {
     path: "/cluster/status",
     subject: "Cluster",
     permission: "token",
-    query: "Timed",
+    query: { "...": "Timed", compare: "boolean?" },
     response: {
       /** The cluster's id, the same for all its nodes. */
       clusterId: "string",
@@ -69,6 +69,8 @@ export const CLUSTER_OPERATIONS = {
       backups: "Backups?",
       /** The beginnings of the responding node's troubles; left out if it has none of them. */
       since: "Onsets?",
+      /** The result of the comparison that `compare` has asked for. */
+      comparison: "ContentComparison?",
     },
   },
   leader: {
@@ -355,6 +357,26 @@ export const CLUSTER_SHAPES = {
     retention: "Retention?",
     /** The state of a program's machine that it cannot save; left out if it can. */
     unsavedState: "UnsavedState?",
+    /** The members whose contents it has seen to differ; left out if there are none. */
+    difference: "ContentDifference?",
+  },
+  ContentComparison: {
+    /** The log index at which the members have hashed their contents. */
+    index: "integer",
+    /** The members that took part. There is one side if they agree. */
+    sides: "ContentSide[]",
+  },
+  ContentDifference: {
+    /** The members, grouped by their contents. */
+    sides: "ContentSide[]",
+    /** Whether the first side is a majority of the voters, so that the others stop. */
+    hasMajority: "boolean",
+    /** The revision at which all members last agreed; left out if they have not since the node's start. */
+    agreedRevision: "integer?",
+  },
+  ContentSide: {
+    /** The ids of members with equal contents. */
+    members: "string[]",
   },
   UnsavedState: {
     /** The cause, with the value or the function of the program. */

@@ -3,17 +3,18 @@
 
 import type { HostJson } from "@raftkv/core/api";
 import type { NodeId } from "@raftkv/core/raft";
+import type { ContentStatus } from "@raftkv/core/replica";
 import type { NodeGauges } from "../../monitor/monitor.ts";
 import type { ClusterService } from "../kv_service.ts";
 
 type HostSource = Pick<
   ClusterService,
-  "guard" | "host" | "isShortOfRoom" | "monitor" | "stateBytes" | "unsavedState"
+  "guard" | "host" | "isShortOfRoom" | "monitor" | "stateBytes" | "unsavedState" | "contents"
 >;
 
 /** Returns the status of the node's machine, without waiting for its disk; null without gauges. */
 export function hostStatusOf(
-  { host, monitor, guard, isShortOfRoom, stateBytes, unsavedState }: HostSource,
+  { host, monitor, guard, isShortOfRoom, stateBytes, unsavedState, contents }: HostSource,
 ): HostJson | null {
   const node = monitor.node?.();
   if (node === undefined) return null;
@@ -40,7 +41,15 @@ export function hostStatusOf(
     ...syncMs === null ? {} : { syncMs },
     ...unsavedState === undefined ? {} : { unsavedState },
     ...monitor.quota?.isRaised ? { fittingQuotaBytes: monitor.quota.fittingBytes } : {},
+    ...differenceIn(contents),
   };
+}
+
+function differenceIn({ difference, agreement }: ContentStatus): Pick<HostJson, "difference"> {
+  if (difference === null) return {};
+  const sides = difference.sides.map((members) => ({ members }));
+  const agreed = agreement && { agreedRevision: agreement.revision };
+  return { difference: { sides, hasMajority: difference.hasMajority, ...agreed } };
 }
 
 /** Returns the last status of a member's machine; null if it has reported none. */

@@ -303,6 +303,17 @@ export const MAKERS: {
     quotaBytes: draw.integer(),
   }),
   machine_report: () => ({ type: "machine_report", versionMax: 300 }),
+  comparison_request: () => ({ type: "comparison_request" }),
+  comparison_start: (draw) => ({
+    type: "comparison_start",
+    round: { ...draw.position(), number: 300 },
+  }),
+  comparison_hash: (draw) => ({
+    type: "comparison_hash",
+    round: { ...draw.position(), number: 1 },
+    hash: "0123456789abcdef",
+    workMs: 1.5,
+  }),
   host_report: () => ({ type: "host_report", host: '{"subject":"CN=Zoë"}' }),
   backup_report: (draw) => ({
     type: "backup_report",

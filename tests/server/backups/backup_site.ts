@@ -3,6 +3,7 @@
 import { assert } from "@std/assert";
 import { keyFromText, KvStateMachine } from "@raftkv/core/kv";
 import { configurationOf, type LogIndex, type NodeId, type Term } from "@raftkv/core/raft";
+import type { ContentStatus } from "@raftkv/core/replica";
 import type { NodeEvent } from "@raftkv/server";
 import { listScheduled } from "@raftkv/server/backup-files";
 import type { DataNeeds } from "../../../server/backups/room.ts";
@@ -69,6 +70,7 @@ export class BackupSite extends TemporaryDirectory {
   readonly clock = new ManualClock();
   /** The disk of all schedules. A test may replace its methods. */
   readonly disk: Disk = { ...systemHost.disk };
+  readonly contents: ContentStatus = { isCompared: false, agreement: null, difference: null };
   store = new Store(FIRST);
   dataNeeds: DataNeeds | null = null;
 
@@ -82,6 +84,7 @@ export class BackupSite extends TemporaryDirectory {
       keep: 3,
       service: { nodeId, clusterId, members: () => MEMBERS, capture: () => store.capture() },
       machine: store.machine,
+      contents: this.contents,
       sizeBytesMax: () => usedBytesOf(store.machine.memory),
       dataNeeds: () => this.dataNeeds,
       onEvent: (event) => this.events.push(event),

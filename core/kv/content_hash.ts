@@ -1,0 +1,106 @@
+// The hash by which members compare the contents of their stores.
+//
+// It covers the revisions, the keys with their readable history, the leases, and roles and tokens. Each item
+// counts in the encoding that snapshots give it, in the order of its key or id, so neither the layout of
+// memory nor the size of a step matters. Members of different releases compare their hashes: a change of
+// the definition needs a new version of the state.
+
+import { ByteWriter } from "../codec/byte_writer.ts";
+import { STEP_WORK, type Steps, workOfBytes } from "../steps.ts";
+import { type AuthChange, writeAuthChange } from "./auth/auth_change.ts";
+import { type LeaseReader, writeLease } from "./leases/lease.ts";
+import type { HistoryView, PastRecord } from "./mvcc/history.ts";
+import type { RecordReader } from "./mvcc/record_table.ts";
+import { KEY_FIRST, keyAfter } from "./records/key.ts";
+import { RollingHash } from "./records/rolling_hash.ts";
+import type { KvState } from "./state.ts";
+
+/** Takes a view of the state, and returns the steps that hash it. The state may change meanwhile. */
+export function hashContents(state: KvState): Steps<string> {
+  const hash = new RollingHash();
+  hash.addInteger(state.revision);
+  hash.addInteger(state.compactRevision);
+  return hashSections(hash, [
+    addRecords(hash, state.records.view()),
+    addHistory(hash, state.history.view(), state.compactRevision),
+    addLeases(hash, state.leases.view()),
+    addAuth(hash, state.auth.capture()),
+  ]);
+}
+
+function* hashSections(hash: RollingHash, sections: readonly Steps<void>[]): Steps<string> {
+  for (const section of sections) {
+    yield* section;
+    // No item has the length 0, so this ends a section.
+    hash.addInteger(0);
+  }
+  return hash.toString();
+}
+
+// A damaged key or revision can send a scan back, or past the end. So each loop ends after as many items as
+// the view has, and at a step that finds none.
+
+function* addRecords(hash: RollingHash, records: RecordReader): Steps<void> {
+  for (let left = records.size, start = KEY_FIRST; left > 0;) {
+    let work = 0;
+    records.scanRecords(start, (record) => {
+      hash.addBytes(record.bytes);
+      left--;
+      work += 1 + workOfBytes(record.sizeBytes);
+      if (work >= STEP_WORK) start = keyAfter(record.key);
+      return work < STEP_WORK;
+    });
+    if (work === 0) return;
+    yield work;
+  }
+}
+
+function* addHistory(
+  hash: RollingHash,
+  history: HistoryView,
+  compactRevision: number,
+): Steps<void> {
+  for (let left = history.size, after: PastRecord | null = null; left > 0;) {
+    let work = 0;
+    history.scan(after, (past) => {
+      // The others wait for the sweep, whose pace is no part of the contents.
+      if (past.endRevision > compactRevision) {
+        hash.addBytes(past.record.bytes);
+        hash.addInteger(past.endRevision);
+      }
+      after = past;
+      left--;
+      work += 1 + workOfBytes(past.record.sizeBytes);
+      return work < STEP_WORK;
+    });
+    if (work === 0) return;
+    yield work;
+  }
+}
+
+function* addLeases(hash: RollingHash, leases: LeaseReader): Steps<void> {
+  const writer = new ByteWriter();
+  for (let left = leases.size, after = 0; left > 0; left -= STEP_WORK) {
+    for (const id of leases.ids(after, STEP_WORK)) {
+      writeLease(writer, leases.get(id)!);
+      after = id;
+      yield addWritten(hash, writer);
+    }
+  }
+}
+
+function* addAuth(hash: RollingHash, items: readonly AuthChange[]): Steps<void> {
+  const writer = new ByteWriter();
+  for (const item of items) {
+    writeAuthChange(writer, item);
+    yield addWritten(hash, writer);
+  }
+}
+
+/** Moves the bytes of a writer into the hash, and returns the work. */
+function addWritten(hash: RollingHash, writer: ByteWriter): number {
+  const bytes = writer.peek(0);
+  hash.addBytes(bytes);
+  writer.clear();
+  return 1 + workOfBytes(bytes.length);
+}

@@ -1,0 +1,294 @@
+// Compares the contents of the replicas. The check of entries (`corruption_checker.ts`) proves that all
+// applied the same commands with the same results. It cannot see a value that changes in memory afterwards.
+//
+// The leader begins a round by naming its last index, which no member can have passed yet. A member takes a
+// view of its state when it has applied that entry. Its host hashes the view in slices, and it sends the hash
+// to all others. Nothing enters the log, so an idle cluster writes nothing. Each member judges by itself:
+//
+// - It stops only if a majority of the voters have one hash, and it has another. That majority can go on.
+// - Any two hashes that differ are a difference. It stands until those members agree, or one side has left.
+// - A member that is away, or has skipped the index by a snapshot, is silent. Silence proves nothing: it is
+//   no difference, and no agreement.
+//
+// The majority may be wrong, since a leader copies its damage to the members that get its snapshot. So
+// nothing is repaired or deleted because of a round.
+
+import type {
+  ComparisonMessage,
+  ComparisonRound,
+  ContentHash,
+} from "../raft/comparison_message.ts";
+import { ContentsOutvotedError } from "../raft/errors.ts";
+import type { LogIndex, NodeId } from "../raft/ids.ts";
+import type { RaftNode } from "../raft/node.ts";
+import { voteResult } from "../raft/quorum.ts";
+import { appliedVersionOf, VERSIONS } from "../versions.ts";
+import type { Comparison } from "./corruption_checker.ts";
+import type { ContentAgreement, ContentStatus, RequestId } from "./messages.ts";
+import type { ReplicaOptions } from "./options.ts";
+import type { ReplicaOutput } from "./output.ts";
+
+/** The shortest pause between two rounds that nobody has asked for. */
+const PAUSE_MS_MIN = 5_000;
+
+/** The pause is this many times the work of the slowest member, which so spends 0.5 % of a core. */
+const PAUSE_PER_WORK = 200;
+
+/** The longest pause. A machine that was suspended while it hashed reports hours of work. */
+const PAUSE_MS_MAX = 3_600_000;
+
+/** A request waits for further hashes for a second, and this many times the work, after the last one. */
+const GRACE_MS_MIN = 1_000;
+const GRACE_PER_WORK = 5;
+
+/** The time after which a follower repeats its request for a round. */
+const REPEAT_MS = 500;
+
+const PENDING_MAX = 256;
+
+/** A round as one member sees it. */
+interface Round {
+  readonly id: ComparisonRound;
+  /** The time at which this member heard of it. */
+  readonly beganMs: number;
+  readonly hashes: Map<NodeId, string>;
+  /** The revision of this member's view; null until it has taken one. */
+  revision: number | null;
+  /** The time of the last hash. */
+  heardMs: number;
+  /** The longest work of a member. */
+  workMs: number;
+}
+
+/** A client's request. Any round after `after` serves it. */
+interface Request {
+  readonly after: Round | null;
+  readonly deadlineMs: number;
+}
+
+/** Dependencies of the checker. */
+export interface ContentCheckerOptions {
+  readonly node: Pick<
+    RaftNode<unknown>,
+    "id" | "role" | "term" | "leaderId" | "lastIndex" | "configuration"
+  >;
+  readonly machine: { readonly revision: number };
+  /** Without it, the replica takes no part. */
+  readonly hashContents: ReplicaOptions<unknown>["hashContents"];
+  readonly output: ReplicaOutput<unknown>;
+  readonly nowMs: number;
+}
+
+/** The comparisons of contents of one replica. */
+export class ContentChecker implements ContentStatus {
+  readonly #options: ContentCheckerOptions;
+  readonly #node: ContentCheckerOptions["node"];
+  readonly #output: ReplicaOutput<unknown>;
+  readonly #requests = new Map<RequestId, Request>();
+  #round: Round | null = null;
+  #agreement: ContentAgreement | null = null;
+  /** The last round with different hashes, until its members agree. */
+  #disputed: Round | null = null;
+  #outvoted: ContentsOutvotedError | null = null;
+  #hasNewHash = false;
+  /** Every member keeps the schedule, so that a change of leader does not shift it. */
+  #dueMs: number;
+  #isWanted = false;
+  #askedMs = -Infinity;
+
+  constructor(options: ContentCheckerOptions) {
+    this.#options = options;
+    this.#node = options.node;
+    this.#output = options.output;
+    this.#dueMs = options.nowMs + PAUSE_MS_MIN;
+  }
+
+  get pendingCount(): number {
+    return this.#requests.size;
+  }
+
+  get isCompared(): boolean {
+    return this.#canHash && this.#node.configuration.members.length > 1;
+  }
+
+  get agreement(): ContentAgreement | null {
+    return this.#agreement;
+  }
+
+  get difference(): ContentStatus["difference"] {
+    if (this.#disputed === null) return null;
+    const sides = this.#sidesOf(this.#disputed);
+    if (sides.length < 2) return null;
+    return { sides, hasMajority: this.#isMajority(sides[0]!) };
+  }
+
+  /** Adds a client's request for a new round. */
+  add(requestId: RequestId, deadlineMs: number): void {
+    if (this.#requests.size >= PENDING_MAX) return this.#output.fail(requestId, "overloaded");
+    this.#requests.set(requestId, { after: this.#round, deadlineMs });
+  }
+
+  /** Takes the view if a round waits for the entry at `index`, or for a snapshot that ends there. */
+  onApplied(index: LogIndex | null): void {
+    const round = this.#round;
+    if (round?.id.index !== index || round.revision !== null || !this.#canHash) return;
+    const { machine, hashContents } = this.#options;
+    round.revision = machine.revision;
+    this.#output.addTask({ kind: "hash_contents", round: round.id, steps: hashContents!() });
+  }
+
+  /** Sends the hash that the host has computed. */
+  onHashed({ round, hash, workMs }: ContentHash, moment: Comparison): void {
+    this.#broadcast({ type: "comparison_hash", round, hash, workMs }, moment);
+  }
+
+  /** Handles the message of a member, which may be this one. */
+  onMessage(
+    from: NodeId,
+    message: ComparisonMessage,
+    { nowMs, appliedIndex }: Omit<Comparison, "isUp">,
+  ): void {
+    if (message.type === "comparison_request") {
+      this.#isWanted = true;
+      return;
+    }
+    // The hash of a follower may overtake the leader's start.
+    const order = this.#round === null ? 1 : compareRounds(message.round, this.#round.id);
+    if (order > 0) this.#enter(message.round, nowMs);
+    this.onApplied(appliedIndex);
+    if (message.type === "comparison_start") return;
+    // Even a hash that comes too late sets the pause, so that the next one is in time.
+    const pauseMs = Math.min(PAUSE_PER_WORK * message.workMs, PAUSE_MS_MAX);
+    this.#dueMs = Math.max(this.#dueMs, nowMs + pauseMs);
+    const round = this.#round!;
+    if (order < 0 || message.round.index !== round.id.index) return;
+    round.hashes.set(from, message.hash);
+    round.heardMs = nowMs;
+    round.workMs = Math.max(round.workMs, message.workMs);
+    this.#hasNewHash = true;
+  }
+
+  /**
+   * Judges new hashes, ends requests, and begins a round that is due.
+   *
+   * @returns Whether to call it again soon. The others must receive this replica's hash before it stops.
+   * @throws {ContentsOutvotedError} if a majority of the voters have other contents
+   */
+  flush(moment: Comparison): boolean {
+    if (this.#outvoted !== null) throw this.#outvoted;
+    if (this.#hasNewHash) this.#judge(this.#round!);
+    if (this.#requests.size > 0) this.#serveRequests(moment);
+    if (this.#node.role === "leader") this.#maybeBegin(moment);
+    return this.#outvoted !== null;
+  }
+
+  /** Fails the requests, since the node stops. */
+  stop(): void {
+    for (const requestId of this.#requests.keys()) this.#output.fail(requestId, "stopping");
+    this.#requests.clear();
+  }
+
+  get #canHash(): boolean {
+    const { machine, hashContents } = this.#options;
+    return hashContents !== undefined && appliedVersionOf(machine) >= VERSIONS.contentHashes.state;
+  }
+
+  #maybeBegin(moment: Comparison): void {
+    const isDue = moment.nowMs >= this.#dueMs && this.isCompared;
+    if (!isDue && !(this.#isWanted && this.#canHash)) return;
+    const { term, lastIndex: index } = this.#node;
+    const last = this.#round?.id.term === term ? this.#round : null;
+    if (last !== null && !this.#hasEnded(last, moment)) return;
+    this.#isWanted = false;
+    this.#dueMs = moment.nowMs + PAUSE_MS_MIN;
+    const round = { term, number: (last?.id.number ?? 0) + 1, index };
+    this.#broadcast({ type: "comparison_start", round }, moment);
+  }
+
+  #enter(id: ComparisonRound, nowMs: number): void {
+    if (this.#hasNewHash) this.#judge(this.#round!);
+    const hashes = new Map<NodeId, string>();
+    this.#round = { id, beganMs: nowMs, hashes, revision: null, heardMs: Infinity, workMs: 0 };
+    this.#dueMs = nowMs + PAUSE_MS_MIN;
+    this.#askedMs = -Infinity;
+  }
+
+  #judge(round: Round): void {
+    this.#hasNewHash = false;
+    const { id, configuration } = this.#node;
+    const { hashes, revision, beganMs, id: { index } } = round;
+    const [largest = [], ...others] = this.#sidesOf(round);
+    const hasHeardParties = this.difference?.sides.flat().every((party) => hashes.has(party)) ??
+      true;
+    if (others.length > 0) {
+      // The first hashes of a round must not replace a fuller picture of the same difference.
+      if (hasHeardParties || this.#isMajority(largest)) this.#disputed = round;
+      if (others.flat().includes(id) && this.#isMajority(largest)) {
+        this.#outvoted = new ContentsOutvotedError({ index, hashes, nodeId: id });
+      }
+      return;
+    }
+    if (hasHeardParties) this.#disputed = null;
+    if (largest.length === configuration.members.length && revision !== null) {
+      this.#agreement = { revision, beganMs };
+    }
+  }
+
+  #serveRequests(moment: Comparison): void {
+    const round = this.#round;
+    const { term, leaderId } = this.#node;
+    for (const [requestId, { after, deadlineMs }] of this.#requests) {
+      const isFresh = round !== null && round !== after;
+      if (isFresh && this.#hasEnded(round, moment)) {
+        this.#requests.delete(requestId);
+        const sides = this.#sidesOf(round);
+        this.#output.reply({ kind: "contents_compared", requestId, index: round.id.index, sides });
+      } else if (deadlineMs <= moment.nowMs) {
+        this.#requests.delete(requestId);
+        this.#output.fail(requestId, leaderId === null ? "no_leader" : "timeout");
+      } else if (!isFresh || round.id.term < term) {
+        this.#askLeader(moment);
+      }
+    }
+  }
+
+  #askLeader({ nowMs }: Comparison): void {
+    const { id, leaderId } = this.#node;
+    if (leaderId === null || !this.#canHash || nowMs < this.#askedMs + REPEAT_MS) return;
+    this.#askedMs = nowMs;
+    if (leaderId === id) this.#isWanted = true;
+    else this.#output.send(leaderId, { type: "comparison_request" });
+  }
+
+  /** Whether no further hash is worth waiting for. One that arrives later still counts. */
+  #hasEnded({ hashes, heardMs, workMs }: Round, { nowMs, isUp }: Comparison): boolean {
+    const graceMs = Math.min(GRACE_MS_MIN + GRACE_PER_WORK * workMs, PAUSE_MS_MAX);
+    const isAwaited = (id: NodeId) => !hashes.has(id) && (id === this.#node.id || isUp(id));
+    return nowMs >= heardMs + graceMs ||
+      !this.#node.configuration.members.some(({ id }) => isAwaited(id));
+  }
+
+  /** Returns the present members that have sent a hash, grouped by it. A majority comes first. */
+  #sidesOf({ hashes }: Round): NodeId[][] {
+    const heard = this.#node.configuration.members.map(({ id }) => id).filter((id) =>
+      hashes.has(id)
+    );
+    const sides = [...Map.groupBy(heard, (id) => hashes.get(id)).values()];
+    return sides.sort((a, b) => Number(this.#isMajority(b)) - Number(this.#isMajority(a)));
+  }
+
+  #isMajority(side: readonly NodeId[]): boolean {
+    return voteResult(this.#node.configuration, new Map(side.map((id) => [id, true]))) === "won";
+  }
+
+  #broadcast(message: ComparisonMessage, moment: Comparison): void {
+    for (const { id } of this.#node.configuration.members) {
+      if (moment.isUp(id)) this.#output.send(id, message);
+    }
+    this.onMessage(this.#node.id, message, moment);
+  }
+}
+
+function compareRounds(one: ComparisonRound, other: ComparisonRound): number {
+  return one.term - other.term || one.number - other.number;
+}

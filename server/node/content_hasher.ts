@@ -1,0 +1,70 @@
+// Hashes the contents of a node in slices of the scheduler, for the comparison of the replicas.
+
+import type { ContentHash } from "@raftkv/core/raft";
+import type { StorageTask } from "@raftkv/core/replica";
+import type { Host } from "../host/host.ts";
+
+type HashTask = Extract<StorageTask, { kind: "hash_contents" }>;
+
+/** Works on one hash at a time. Of the tasks that arrive meanwhile, it keeps the last. */
+export class ContentHasher {
+  readonly #host: Pick<Host, "clock" | "scheduler">;
+  readonly #nodeId: string;
+  readonly #onHashed: (result: ContentHash) => void;
+  #current: HashTask | null = null;
+  #next: HashTask | null = null;
+  #workMs = 0;
+
+  constructor(
+    host: Pick<Host, "clock" | "scheduler">,
+    options: { readonly nodeId: string; readonly onHashed: (result: ContentHash) => void },
+  ) {
+    this.#host = host;
+    this.#nodeId = options.nodeId;
+    this.#onHashed = options.onHashed;
+  }
+
+  /** Begins a task, or lets it wait. */
+  add(task: HashTask): void {
+    this.#next = task;
+    if (this.#current === null) this.#beginNext();
+  }
+
+  /** Abandons the tasks. */
+  stop(): void {
+    this.#current = this.#next = null;
+  }
+
+  #beginNext(): void {
+    this.#current = this.#next;
+    this.#next = null;
+    this.#workMs = 0;
+    if (this.#current !== null) this.#host.scheduler.defer(this.#runSlice);
+  }
+
+  readonly #runSlice = (): void => {
+    const task = this.#current;
+    if (task === null) return;
+    const { clock, scheduler } = this.#host;
+    const startMs = clock.nowMs();
+    const hash = this.#advance(task);
+    this.#workMs += clock.nowMs() - startMs;
+    if (hash === null) return scheduler.defer(this.#runSlice);
+    this.#onHashed({ round: task.round, hash, workMs: this.#workMs });
+    this.#beginNext();
+  };
+
+  /** Returns the hash, or null if the slice ends first. */
+  #advance({ steps }: HashTask): string | null {
+    try {
+      do {
+        const step = steps.next();
+        if (step.done === true) return step.value;
+      } while (!this.#host.scheduler.isSpent);
+      return null;
+    } catch (error) {
+      // Contents that cannot be read equal no others.
+      return `unreadable (${this.#nodeId}: ${error instanceof Error ? error.name : "error"})`;
+    }
+  }
+}

@@ -1,0 +1,96 @@
+// Real nodes, one of which has a flipped bit in a stored value.
+
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { VERSIONS } from "@raftkv/core/internal";
+import { keyFromText, type KvStateMachine } from "@raftkv/core/kv";
+import { NotAMemberError, type RunningNode, StateDivergedError } from "@raftkv/server";
+import type { StoreNode } from "@raftkv/server/internal";
+import { HISTORY } from "../../../core/kv/mvcc/event_history.ts";
+import { Ports } from "../../../tools/harness/ports.ts";
+import { outcomeOf, Site } from "../../../tools/harness/site.ts";
+import { until } from "../../../tools/harness/until.ts";
+import { raftkv } from "../../cli/fake_surroundings.ts";
+
+/** Starts three members with one key, and waits until they agree. */
+async function startCluster(site: Site, ports: Ports) {
+  const addressOf = (at: number) => `127.0.0.1:${ports.numbers[at]}`;
+  const cluster = [0, 1, 2].map((at) => `n${at + 1}=http://${addressOf(at)}`).join();
+  const start = (at: number) => site.start({ id: `n${at + 1}`, cluster, listen: addressOf(at) });
+  const [n1, n2, n3] = await Promise.all([start(0), start(1), start(2)]);
+  await site.connect(n1).put("balance", 100);
+  const equal = /^contents equal at log index \d+: n1, n2, n3$/m;
+  await until("an agreement", async () => equal.test((await health(n1, "--compare")).stdout));
+  return { n1, n2, n3, startThird: () => start(2) };
+}
+
+function health({ url }: RunningNode, ...flags: string[]) {
+  return raftkv(["health", "--node", url, ...flags]);
+}
+
+/** Turns 100 into 900. */
+async function flipBit(node: RunningNode): Promise<void> {
+  const machine = await (node as StoreNode).service.readable({
+    timeoutMs: 30_000,
+  }) as KvStateMachine;
+  machine[HISTORY].state.records.get(keyFromText("balance")!)!.value[0]! ^= 8;
+}
+
+Deno.test("an outvoted node is fenced, and recover still finds its data", async () => {
+  using ports = new Ports();
+  await using site = new Site();
+  const { n1, n3, startThird } = await startCluster(site, ports);
+  assertEquals((await health(n1, "--compare")).code, 0);
+  await flipBit(n3);
+  await health(n1, "--compare");
+  await assertRejects(() => n3.finished, StateDivergedError, "A majority has other contents");
+  await assertRejects(startThird, NotAMemberError, "may hold the last good copy");
+
+  const { code, stdout } = await health(n1, "--compare");
+  assertEquals(code, 1);
+  assertMatch(stdout, /not compared: n3\n/);
+  assertMatch(stdout, /critical: .* differ: n1, n2 against n3. They last agreed at revision 2\./);
+  assertMatch(
+    await (await fetch(`${n1.url}/metrics`)).text(),
+    /^raftkv_server_contents_differ 1$/m,
+  );
+  assert(site.events.some(({ kind }) => kind === "contents_differ"));
+
+  await site.connect(n1).changeMembers({ remove: ["n3"] });
+  await until("no finding", async () => (await health(n1, "--compare")).code === 0);
+  const where = ["--data", site.path("n3"), "--id", "n3", "--advertise", n3.url];
+  assertEquals((await raftkv(["recover", "--force-new-cluster", "--yes", ...where])).code, 0);
+  const recovered = await site.start({ data: site.path("n3") });
+  assertEquals((await site.connect(recovered).get("balance"))?.value, 100);
+});
+
+Deno.test("two members that differ both serve, until the third decides", async () => {
+  using ports = new Ports();
+  await using site = new Site();
+  const { n1, n2, n3, startThird } = await startCluster(site, ports);
+  await n3.close();
+  await flipBit(n2);
+  const isReported = async () =>
+    (await health(n2, "--compare")).stdout.includes("No side has a majority");
+  await until("the finding", isReported);
+  await site.connect(n2).put("other", 1);
+  await startThird();
+  await health(n1, "--compare");
+  await assertRejects(() => n2.finished, StateDivergedError);
+  assertEquals((await site.connect(n1).get("balance"))?.value, 100);
+});
+
+Deno.test("a comparison needs the right to snapshots", async () => {
+  await using site = new Site();
+  const { node, root, token } = await site.withTenant();
+  const tenant = site.connect(node, { token });
+  assertEquals(await outcomeOf(tenant.status({ compare: true })), "permission_denied");
+  assertEquals((await root.status({ compare: true })).comparison?.sides, [{ members: ["n1"] }]);
+});
+
+Deno.test("a comparison needs its cluster version", async () => {
+  await using site = new Site();
+  const node = await site.start({ "cluster-version-max": `${VERSIONS.contentHashes.state - 1}` });
+  await site.connect(node).put("a", 1);
+  const response = await fetch(`${node.url}/cluster/status?compare=true&timeout=10ms`);
+  assertMatch(await response.text(), /"members_outdated"/);
+});
