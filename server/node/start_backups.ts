@@ -11,7 +11,10 @@ import type { NodeEvent } from "../monitor/node_events.ts";
 
 type BackedUpService =
   & ScheduledBackupsOptions["service"]
-  & Pick<ClusterService, "host" | "isShortOfRoom" | "memory" | "monitor" | "stateBytes" | "storeId">
+  & Pick<
+    ClusterService,
+    "contents" | "host" | "isShortOfRoom" | "memory" | "monitor" | "stateBytes" | "storeId"
+  >
   & { backupVerifier(): StateRestorer | undefined };
 
 /** The parts of a node that its backups need, besides its service. */

@@ -13,6 +13,7 @@ import { DAMAGED_DISK, ROTTEN_SNAPSHOT } from "./operator/damage.ts";
 import { type Disaster, DISASTERS } from "./operator/disasters.ts";
 import { BREACHES } from "./operator/breaches.ts";
 import { BULK_PROCEDURES } from "./operator/bulk_changes.ts";
+import { FLIPPED_BIT } from "./operator/flipped_bit.ts";
 import { MAINTENANCE_PROCEDURES } from "./operator/maintenance.ts";
 import { MEMBER_PROCEDURES } from "./operator/members.ts";
 import { MISTAKES } from "./operator/mistakes.ts";
@@ -34,7 +35,7 @@ const PROCEDURES = [
 ];
 
 /** The procedures that need a calm store, in their order. */
-const LAST_PROCEDURES = [CLOCK_JUMP, ROTTEN_SNAPSHOT, SLOW_READERS, SMALLER_HOSTS];
+const LAST_PROCEDURES = [FLIPPED_BIT, CLOCK_JUMP, ROTTEN_SNAPSHOT, SLOW_READERS, SMALLER_HOSTS];
 
 /** All that may happen in a run. */
 export const HAPPENINGS: readonly Happening[] = [

@@ -34,6 +34,7 @@ export const GUARANTEES: Readonly<Record<string, readonly [Evidence, ...Evidence
   ],
   "Known outcomes": [["I21", "a client reports a write whose response is lost"]],
   "Checksums": [
+    ["I74", "stored values are never hashed"],
     ["test", "a snapshot's digest is not checked"],
     ["test", "a file header's checksum is not compared"],
   ],

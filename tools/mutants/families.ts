@@ -17,6 +17,7 @@ import { NODES } from "./families/nodes.ts";
 import { READS, READS_EXCUSED } from "./families/reads.ts";
 import { REPLICATION, REPLICATION_EXCUSED } from "./families/replication.ts";
 import { REPAIR, REPAIR_EXCUSED } from "./families/repair.ts";
+import { CONTENTS } from "./families/contents.ts";
 import { SLOW_LINKS } from "./families/slow_links.ts";
 import { STORAGE, STORAGE_EXCUSED } from "./families/storage.ts";
 import { TIME } from "./families/time.ts";
@@ -50,6 +51,7 @@ export const FAMILIES: Families = {
     mutants: CONDUCT,
     excused: CONDUCT_EXCUSED,
   },
+  contents: { title: "Comparison of contents", mutants: CONTENTS, excused: [] },
   slow_links: { title: "Slow links", mutants: SLOW_LINKS, excused: [] },
   kv: { title: "The store", mutants: KV, excused: KV_EXCUSED },
   limits: { title: "Sizes and quotas", mutants: LIMITS, excused: [] },

@@ -11,7 +11,7 @@ import { InvariantChecker, type ObservableNode } from "@raftkv/sim";
 import type { Plan } from "../plan.ts";
 
 /** The faults that make a state wrong on purpose. */
-const STATES_MAY_DIFFER = ["lost-state"];
+const STATES_MAY_DIFFER = ["lost-state", "flipped-bit"];
 
 /** The circumstances of a node's start. Those of the first node hold for the store. */
 interface Start {

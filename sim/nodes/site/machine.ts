@@ -35,6 +35,8 @@ export interface Surroundings {
   readonly flags: Flags;
   /** The name of the present store. */
   readonly storeName: string;
+  /** Whether a fault has changed the contents of a member. */
+  readonly hasFlippedBit: boolean;
   /** Begins to observe the node of a machine, before its first turn. */
   onStarted(machine: Machine, parts: LoopParts): void;
   /** Returns the stray nodes that a process has connected to. */
@@ -213,6 +215,9 @@ export class Machine {
     if (event.kind === "peer_down") run.peers.delete(event.peer);
     if (event.kind === "clock_skew") run.skewedPeers.add(event.peer);
     if (event.kind === "clocks_agree") run.skewedPeers.delete(event.peer);
+    if (event.kind === "contents_differ" && !this.#site.hasFlippedBit) {
+      this.#site.world.fail("falseAlarm", `${this.name} reports ${event.sides.join(" against ")}`);
+    }
     if (kind === "failed") run.isStopping = true;
     if (kind === "damaged" || kind === "repaired") run.lacksData = kind === "damaged";
     if (kind === "repaired") this.#site.world.hit("peers repair a damaged node");

@@ -1,0 +1,94 @@
+// Flips a bit of a stored value in the memory of a member, and follows "A replica that differs" in the
+// manual. It needs a calm store: until the difference is found, that member may serve the wrong value.
+
+import { keyFromText, type KvReader, STATE_VERSIONS } from "@raftkv/core/kv";
+import { ROTATION_MS } from "../checks/backup_shelf.ts";
+import type { Machine } from "../site/machine.ts";
+import { runHealth } from "./health.ts";
+import type { Job, Procedure } from "./operator.ts";
+import { shutDown, startEmpty, untilVoter } from "./repair.ts";
+
+/** The time in which a small store finds a difference: one pause between rounds, and an election. */
+const FINDING_MS_MAX = 9_000;
+
+const KEY = "balance";
+
+/** The procedure. */
+export const FLIPPED_BIT: Procedure = {
+  name: "flipped-bit",
+  what: "at the end, a bit of a stored value flips in the memory of a member",
+  share: 0.12,
+  async run(job) {
+    const { site, operator, dice } = job;
+    await job.retry("a write", () => operator.command((kv) => kv.put(KEY, 100)));
+    for (const member of site.members) await job.ready(member);
+    const victim = job.take("lose");
+    if (victim === undefined) return;
+    if (victim.run!.node!.service.clusterVersion < STATE_VERSIONS.contentHashes) return;
+    const others = dice.shuffled(site.members).filter((member) => member !== victim);
+    if (site.plan.hasBackups) await site.world.sleep(ROTATION_MS);
+    const backups = others.map(({ backups }) => backups.goodOf(site.storeName));
+    // The victim is then a part of a bare majority.
+    const absent = dice.chance(0.4) ? others.slice(Math.floor(site.members.size / 2)) : [];
+    for (const member of absent) await shutDown(job, member);
+
+    site.hasFlippedBit = true;
+    victim.expectedErrors = ["StateDivergedError", "NotAMemberError"];
+    await flipBit(victim);
+    if (absent.length > 0) {
+      await site.world.sleep(FINDING_MS_MAX);
+      if (victim.hasFailed) fail(job, `${victim.name} stops without a majority against it`);
+      await checkFinding(job, true);
+      for (const member of absent) member.start();
+    }
+    await checkExit(job, victim, "serves a changed value");
+    victim.start();
+    await checkExit(job, victim, "starts again after it was outvoted");
+    if (site.plan.hasBackups) await checkBackupsStay(job, others, backups);
+    await checkFinding(job, true);
+
+    await startEmpty(job, victim);
+    await untilVoter(job, victim);
+    await site.world.sleep(FINDING_MS_MAX / 3);
+    await checkFinding(job, false);
+    site.world.hit("an outvoted member is replaced");
+  },
+};
+
+async function flipBit({ run }: Machine): Promise<void> {
+  const read = { consistency: "stale", timeoutMs: FINDING_MS_MAX } as const;
+  const store = await run!.node!.service.readable(read) as KvReader;
+  const range = { start: keyFromText(KEY)!, end: null, limit: 1, bytesMax: Infinity };
+  store.range({ ...range, asViews: true }).records[0]!.value[0]! ^= 8;
+}
+
+async function checkExit(job: Job, machine: Machine, otherwise: string): Promise<void> {
+  if (await job.site.world.until(() => machine.hasFailed, FINDING_MS_MAX)) return;
+  fail(job, `${machine.name} ${otherwise}`);
+}
+
+async function checkFinding(job: Job, isExpected: boolean): Promise<void> {
+  const findings = await runHealth(job.operator, job.site.members);
+  const isFound = findings.some(({ level, problem }) =>
+    level === "critical" && problem.includes("contents")
+  );
+  if (isFound !== isExpected) fail(job, `health finds ${JSON.stringify(findings)}`);
+}
+
+/** Lets the backups rotate, and checks that each machine still has one of its earlier ones. */
+async function checkBackupsStay(
+  job: Job,
+  machines: readonly Machine[],
+  earlier: readonly (readonly string[])[],
+): Promise<void> {
+  await job.site.world.sleep(ROTATION_MS);
+  for (const [at, { name, backups }] of machines.entries()) {
+    // The node's first backup of its store may stay for another reason.
+    if (earlier[at]!.slice(-2).some((backup) => backups.good.includes(backup))) continue;
+    fail(job, `${name} keeps no backup from before the last agreement`);
+  }
+}
+
+function fail({ site }: Job, evidence: string): void {
+  site.world.fail("contents", `${evidence}\n${site.describe()}`);
+}
