@@ -8,7 +8,8 @@ export const GOLDEN: URL = new URL("../storage/golden/", import.meta.url);
 /**
  * The sets. One that has the name of a commit was written by it. Of the others, 6f5ffdb wrote `v1`,
  * 25ac5b1 `v2`, 895fedd `v3`, b4d7fcf `v4`, 9f3dcf28 `v5`, 91275b95 `v6`, 4d8c7c63 `v7`, be5f5d82 `v8`,
- * and 6ed4fffe `v9`. In `large_replies`, snapshots and backup have frames that 25ac5b1 itself cannot read.
+ * 6ed4fffe `v9`, and 9d44e881 `v10`.
+ * In `large_replies`, snapshots and backup have frames that 25ac5b1 itself cannot read.
  */
 export const GOLDEN_SETS: readonly string[] = [
   "v1/cluster",
@@ -23,6 +24,7 @@ export const GOLDEN_SETS: readonly string[] = [
   "v7/13c6f511",
   "v8/cluster",
   "v9/cluster",
+  "v10/cluster",
 ];
 
 /**
