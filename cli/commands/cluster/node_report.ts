@@ -152,24 +152,15 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "votes":
       return describeJoining(report);
     case "leader_elected":
-      return `${report.leader} leads in term ${report.term}`;
     case "leader_lost":
-      if (report.leader === node) return `stepped down, and is in term ${report.term}`;
-      return `lost its leader ${report.leader} in term ${report.term}`;
     case "peer_up":
-      return `connected to ${report.peer}`;
     case "peer_down":
-      return `no connection to ${report.peer}: ${report.reason}`;
     case "clock_skew":
-      return describeSkew(report);
     case "clocks_agree":
-      return `the clock of ${report.peer} agrees again`;
     case "contents_differ":
-      return `the contents differ: ${report.sides.map((ids) => ids.join(", ")).join(" against ")}`;
     case "contents_agree":
-      return "the contents of the members agree again";
     case "cluster_version":
-      return `the cluster version is ${report.version}`;
+      return describeCluster(report, node);
     case "unprotected":
       return report.lacks === "tokens"
         ? "anyone who can reach this port has full access; to enable authentication, run: raftkv auth enable"
@@ -208,6 +199,35 @@ export function describeSkew(
   const seconds = (Math.abs(skewMs) / 1_000).toLocaleString("en-US", { maximumFractionDigits: 1 });
   const side = skewMs > 0 ? "ahead of" : "behind";
   return `the clock of ${peer} is ${seconds} s ${side} that of ${observer}: check NTP on both hosts`;
+}
+
+type ClusterEvent = `${"leader" | "peer" | "clock" | "clocks" | "contents" | "cluster"}_${string}`;
+
+function describeCluster(
+  report: Extract<NodeReport, { event: ClusterEvent }>,
+  node: string | null,
+): string {
+  switch (report.event) {
+    case "leader_elected":
+      return `${report.leader} leads in term ${report.term}`;
+    case "leader_lost":
+      if (report.leader === node) return `stepped down, and is in term ${report.term}`;
+      return `lost its leader ${report.leader} in term ${report.term}`;
+    case "peer_up":
+      return `connected to ${report.peer}`;
+    case "peer_down":
+      return `no connection to ${report.peer}: ${report.reason}`;
+    case "clock_skew":
+      return describeSkew(report);
+    case "clocks_agree":
+      return `the clock of ${report.peer} agrees again`;
+    case "contents_differ":
+      return `the contents differ: ${report.sides.map((ids) => ids.join(", ")).join(" against ")}`;
+    case "contents_agree":
+      return "the contents of the members agree again";
+    case "cluster_version":
+      return `the cluster version is ${report.version}`;
+  }
 }
 
 function describeJoining(
