@@ -3,6 +3,7 @@
 import type { Job } from "../operator/operator.ts";
 import type { Happening } from "../plan.ts";
 import type { Rule } from "../rules.ts";
+import { LOST_MS_MAX } from "../site/past_state.ts";
 import type { Site } from "../site/site.ts";
 import type { Load } from "../storm.ts";
 import { Ledger } from "../workloads/checkers/ledger.ts";
@@ -105,6 +106,8 @@ export class VirtualLoad implements Load {
         await root.kv.deletePrefix(prefix);
       }
     });
+    // A node that crashed sooner could serve the deleted keys to a stale read.
+    if (this.#name !== "first") await world.sleep(LOST_MS_MAX);
     if (plan.historyRevisions === null) return;
     const { program } = this.#addUser({ protocol: "etcd", discover: true });
     const watch = this.#quietWatch = new QuietWatch(this.#site, { program, ledger: this.ledger });

@@ -51,4 +51,4 @@ export class PastState {
 }
 
 /** The time before a crash whose entries a node may forget. */
-const LOST_MS_MAX = 1_500;
+export const LOST_MS_MAX = 1_500;

@@ -241,7 +241,8 @@ export class Site {
     for (const machine of this.machines) {
       const { run } = machine;
       if (run === null) continue;
-      if (machine.isHealthy) run.healthyMs += passedMs;
+      // A node that has failed records nothing while it closes its connections.
+      if (machine.isHealthy && !run.isStopping) run.healthyMs += passedMs;
       if (run.node === null) continue;
       const status = run.node.service.status();
       const membership = run.node.service.membership();

@@ -22,7 +22,7 @@ export const QUEUES: Workload = {
   rule: "queue",
   users: 3,
   pauseMs: 400,
-  create({ messages = 0, mayBeFull = false }) {
+  create({ messages = 0, mayBeFull = false, dateErrorMs = 0 }) {
     const checker = new QueueChecker();
     const isUnfinished = () => checker.acknowledged < messages;
     return {
@@ -43,7 +43,7 @@ export const QUEUES: Workload = {
           const end = waitForEmpty(kv, user);
           await allEnded([end, listen(user, { checker, end, isFaulty: false, aheadMs })]);
         }
-        const failed = await failedIn(kv);
+        const failed = await failedIn(kv, { mayHaveExpired: dateErrorMs === Infinity });
         if (failed.size > 0) user.options.hit?.("a message uses up its attempts");
         checker.check(failed, { mayBeFull });
       },
@@ -153,12 +153,17 @@ async function waitForEmpty(kv: DenoKv, user: User): Promise<void> {
 }
 
 /** Returns the lost attempts of each message that was given up. */
-async function failedIn(kv: DenoKv): Promise<ReadonlyMap<number, number>> {
+async function failedIn(
+  kv: DenoKv,
+  { mayHaveExpired }: { readonly mayHaveExpired: boolean },
+): Promise<ReadonlyMap<number, number>> {
   const list = <T>(...prefix: string[]) =>
     Array.fromAsync(kv.list<T>({ prefix }), ({ value }) => value);
   const kept = await list<{ value: Message; losses?: number }>("raftkv:queue", "failed");
   const failed = new Map(kept.map(({ value, losses = 0 }) => [value.id, losses]));
   const undelivered = (await list<Message>("undelivered")).map(({ id }) => id);
+  // The record of a failed message expires early if a majority of the clocks are ahead.
+  for (const id of undelivered) if (mayHaveExpired && !failed.has(id)) failed.set(id, Infinity);
   assertEquals(new Set(undelivered), new Set(failed.keys()), "The keys of failed messages");
   return failed;
 }
