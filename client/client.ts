@@ -369,7 +369,10 @@ export function plainMethods(requester: Requester): PlainMethods {
     members: read("members"),
     describeNode: read("node", "any"),
     samples: read("samples", "any"),
-    status: read("status", "any"),
+    status: async (options = {}) => {
+      const compared = options.compare && { comparison: await read("comparison")(options) };
+      return { ...await read("status", "any")(options), ...compared };
+    },
     leader: read("leader", "any"),
     health: read("health", "any"),
     metrics: (options = {}) =>

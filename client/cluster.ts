@@ -6,6 +6,7 @@ import type {
   LeaderAnswer,
   MembersAnswer,
   MembersBody,
+  ResponseOf,
 } from "@raftkv/core/api";
 import type { ReadOptions } from "./options.ts";
 import type { RequestOptions } from "./request_options.ts";
@@ -22,7 +23,9 @@ export interface ClusterMethods {
    * const down = (await kv.status()).nodes.filter((node) => !node.reachable);
    * ```
    */
-  status(options?: RequestOptions & { readonly compare?: boolean }): Promise<ClusterStatusAnswer>;
+  status(
+    options?: RequestOptions & { readonly compare?: boolean },
+  ): Promise<ClusterStatusAnswer & { readonly comparison?: ResponseOf<"comparison"> }>;
 
   /**
    * Returns the leader; waits during an election.

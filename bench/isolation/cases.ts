@@ -155,7 +155,8 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
   openSession: PLAIN,
   node: PLAIN,
   samples: PLAIN,
-  status: [...PLAIN, { name: "comparison", fields: { compare: true, timeout: "20s" } }],
+  status: PLAIN,
+  comparison: [{ fields: { timeout: "20s" } }],
   leader: PLAIN,
   members: PLAIN,
   // A change that takes effect is meant to cause an election, or to alter the cluster under test.

@@ -69,9 +69,9 @@ export function fieldsIn<Name extends OperationName>(op: Name, options: object):
 }
 
 /** Whether the client tells the node its time limit for an operation. */
-export function isTimed({ op, fields }: Pick<OperationRequest, "op" | "fields">): boolean {
-  // A status without a comparison would wait that long for a member that is down.
-  return op === "status" ? fields.compare === true : locationsOf(op).has("timeout");
+export function isTimed(op: OperationName): boolean {
+  // A status would wait that long for a member that is down.
+  return op !== "status" && locationsOf(op).has("timeout");
 }
 
 /** An HTTP request without its endpoint. */

@@ -408,16 +408,6 @@ export interface ClusterStatusAnswer extends ResponseOf<"status"> {
      */
     readonly shortOfRoom?: TypeOf<"Onset">;
   };
-  /** The result of the comparison that `compare` has asked for. */
-  readonly comparison?: {
-    /** The log index at which the members have hashed their contents. */
-    readonly index: number;
-    /** The members that took part. There is one side if they agree. */
-    readonly sides: readonly {
-      /** The ids of members with equal contents. */
-      readonly members: readonly string[];
-    }[];
-  };
 }
 
 /** Response to `GET /health`: status 200 if the node can serve requests, 503 if not. */

@@ -12,7 +12,7 @@ import { hostStatusOfMember } from "../service/reports/host_status.ts";
 import { clusterBackups } from "../service/reports/cluster_backups.ts";
 import { type ClusterService, TIMEOUT_MS_DEFAULT } from "../service/kv_service.ts";
 import { waitOf } from "../service/reports/learner_waits.ts";
-import { choice, flag, timeout } from "./fields.ts";
+import { choice, timeout } from "./fields.ts";
 import { clusterOperation, requestSchema } from "./operation.ts";
 
 /** Shorter than for a write: a person waits for the response, also if a member is down. */
@@ -20,20 +20,11 @@ const STATUS_TIMEOUT_MS_DEFAULT = 1_000;
 
 /** Returns the status of every member. */
 export const status = clusterOperation("status", {
-  fields: {
-    timeout,
-    compare: flag.optional().meta({
-      description: "Whether the members first compare their contents. Needs the right `snapshots`.",
-    }),
-  },
-  failures: ["members_outdated"],
-  call: ({ timeout: limitMs, compare = false }) => ({
+  fields: { timeout },
+  call: ({ timeout: timeoutMs = STATUS_TIMEOUT_MS_DEFAULT }) => ({
     kind: "node",
-    needs: compare ? { kind: "right", right: "snapshots" } : { kind: "token" },
+    needs: { kind: "token" },
     respond: async (service) => {
-      const comparison = compare &&
-        await service.compareContents({ timeoutMs: limitMs ?? TIMEOUT_MS_DEFAULT });
-      const timeoutMs = compare || limitMs === undefined ? STATUS_TIMEOUT_MS_DEFAULT : limitMs;
       const members = await service.clusterStatus({ timeoutMs });
       const { leaderId, term } = service.status();
       const { machineVersion, memory } = service;
@@ -52,10 +43,22 @@ export const status = clusterOperation("status", {
         ...(service.isShortOfRoom ? { shortOfRoom: true } : {}),
         ...(backups === null ? {} : { backups }),
         ...(Object.keys(since).length === 0 ? {} : { since }),
-        ...comparison && { comparison },
       };
       return { json: JSON.stringify(response) };
     },
+  }),
+});
+
+/** Has the members compare their contents. */
+export const comparison = clusterOperation("comparison", {
+  fields: { timeout },
+  failures: ["members_outdated"],
+  call: ({ timeout: timeoutMs = TIMEOUT_MS_DEFAULT }) => ({
+    kind: "node",
+    needs: { kind: "right", right: "snapshots" },
+    respond: async (service) => ({
+      json: JSON.stringify(await service.compareContents({ timeoutMs })),
+    }),
   }),
 });
 

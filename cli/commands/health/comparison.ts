@@ -1,14 +1,15 @@
 // `raftkv health --compare`: has the members compare their contents.
 
-import { KvError } from "@raftkv/client";
-import type { ClusterStatusAnswer } from "@raftkv/core/api";
+import { type Client, KvError } from "@raftkv/client";
 import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
+
+type Status = Awaited<ReturnType<Client["status"]>>;
 
 /** Returns the status after a comparison, or the failure of the request. */
 export async function compareContents(
   invocation: Invocation,
-): Promise<ClusterStatusAnswer | KvError> {
+): Promise<Status | KvError> {
   await using client = connectFor(invocation, { isBulk: true });
   try {
     return await client.status({ compare: true });
@@ -19,12 +20,13 @@ export async function compareContents(
 }
 
 /** Whether members differ, now or since an earlier comparison. */
-export function hasDifference({ nodes }: ClusterStatusAnswer): boolean {
-  return nodes.some(({ host }) => host?.difference !== undefined);
+export function hasDifference({ comparison, nodes }: Status): boolean {
+  return (comparison?.sides.length ?? 0) > 1 ||
+    nodes.some(({ host }) => host?.difference !== undefined);
 }
 
 /** Says which members have equal contents, and which did not take part. */
-export function describeComparison({ comparison, nodes }: ClusterStatusAnswer): string {
+export function describeComparison({ comparison, nodes }: Status): string {
   const { index = 0, sides = [] } = comparison ?? {};
   const compared = sides.flatMap(({ members }) => members);
   if (compared.length < 2) return "contents not compared: fewer than two members took part";

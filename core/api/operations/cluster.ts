@@ -43,7 +43,7 @@ export const CLUSTER_OPERATIONS = {
     path: "/cluster/status",
     subject: "Cluster",
     permission: "token",
-    query: { "...": "Timed", compare: "boolean?" },
+    query: "Timed",
     response: {
       /** The cluster's id, the same for all its nodes. */
       clusterId: "string",
@@ -69,9 +69,17 @@ export const CLUSTER_OPERATIONS = {
       backups: "Backups?",
       /** The beginnings of the responding node's troubles; left out if it has none of them. */
       since: "Onsets?",
-      /** The result of the comparison that `compare` has asked for. */
-      comparison: "ContentComparison?",
     },
+  },
+  comparison: {
+    summary: "Has the members compare their contents now, and returns which of them agree.",
+    method: "GET",
+    path: "/cluster/comparison",
+    subject: "Cluster",
+    permission: "snapshots",
+    isHttpOnly: true,
+    query: "Timed",
+    response: "ContentComparison",
   },
   leader: {
     summary: "Returns the leader that this node follows; it may be the node itself.",

@@ -91,6 +91,6 @@ Deno.test("a comparison needs its cluster version", async () => {
   await using site = new Site();
   const node = await site.start({ "cluster-version-max": `${VERSIONS.contentHashes.state - 1}` });
   await site.connect(node).put("a", 1);
-  const response = await fetch(`${node.url}/cluster/status?compare=true&timeout=10ms`);
+  const response = await fetch(`${node.url}/cluster/comparison?timeout=10ms`);
   assertMatch(await response.text(), /"members_outdated"/);
 });
