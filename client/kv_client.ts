@@ -122,6 +122,7 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
     this.#watching = {
       open: ownStoreWatch(openWatch, { endpoints, discovery: this.#discovery }),
       endpoints,
+      check: (endpoint) => this.#discovery.check(endpoint),
       timers,
       random,
       closed,

@@ -4,9 +4,10 @@
 import { KvError } from "../kv_error.ts";
 import type { EndpointPicker } from "../http/endpoint_picker.ts";
 import { RequestScope, TIMED_OUT } from "../http/request_scope.ts";
-import { backoffMs } from "../http/retry.ts";
+import { backoffMs, silence } from "../http/retry.ts";
 import { selectionFields } from "../txn/selection.ts";
 import type { Timers } from "../http/timers.ts";
+import { aborted } from "../http/write_session.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
 import type { WatchEvent, WatchMessage, WatchMessageEvent, WatchOptions } from "./watch_event.ts";
 import { type OpenWatch, WatchBroken, type WatchFields } from "./watch_stream.ts";
@@ -15,6 +16,8 @@ import { type OpenWatch, WatchBroken, type WatchFields } from "./watch_stream.ts
 export interface WatcherContext {
   readonly open: OpenWatch;
   readonly endpoints: EndpointPicker;
+  /** Resolves when an endpoint has responded or failed, which `endpoints` then knows. */
+  readonly check: (endpoint: string) => Promise<void>;
   readonly timers: Timers;
   readonly random: () => number;
   /** Aborted when the client is closed. */
@@ -136,6 +139,7 @@ export async function* follow(
         if (position.isBehind) continue;
         throwIfFinal(error);
         endpoints.onNoResponse(endpoint, timers.nowMs());
+        if ("silentMs" in error.failure) await checkOthers(context, { scope, endpoint });
       }
       if (!position.isBehind) await scope.sleep(backoffMs(++attempts, random()));
     }
@@ -145,6 +149,15 @@ export async function* follow(
   } finally {
     scope.dispose();
   }
+}
+
+/** Asks the other nodes at once. More of them may be gone, and each would cost a whole silence. */
+async function checkOthers(
+  { endpoints, check }: WatcherContext,
+  { scope, endpoint }: { readonly scope: RequestScope; readonly endpoint: string },
+): Promise<void> {
+  const checked = Promise.all(endpoints.urls.filter((url) => url !== endpoint).map(check));
+  await scope.limit(SILENCE_MS_MAX, (signal) => Promise.race([checked, aborted(signal)]));
 }
 
 /** Returns the current entries; null after a failure that may pass. */
@@ -260,7 +273,7 @@ async function nextOf(
     return messages.next();
   });
   if (next !== TIMED_OUT) return next.done === true ? null : next.value;
-  throw new WatchBroken({ kind: "lost", message: `No message within ${SILENCE_MS_MAX} ms` });
+  throw new WatchBroken(silence(SILENCE_MS_MAX));
 }
 
 function* eventsOf(

@@ -1,0 +1,26 @@
+import { assertEquals } from "@std/assert";
+import { connect } from "@raftkv/client";
+import { aborted } from "../../client/http/write_session.ts";
+import { VirtualTime } from "./virtual_time.ts";
+
+Deno.test("a watch whose node falls silent passes over the other silent ones", async () => {
+  const time = new VirtualTime();
+  const watched: string[] = [];
+  const fetch = async (address: string, { signal }: RequestInit): Promise<Response> => {
+    const { hostname, pathname } = new URL(address);
+    if (pathname === "/v1/watch") watched.push(hostname);
+    if (time.nowMs() >= 1_000 && hostname !== "n3.test") await aborted(signal!);
+    const body = pathname === "/health" ? '{"status":"ok"}' : '{"type":"bookmark","revision":1}\n';
+    return new Response(body, { headers: { "RaftKV-Cluster": "c" } });
+  };
+  const endpoints = ["http://n1.test", "http://n2.test", "http://n3.test"];
+  await using kv = connect({ endpoints, discover: false, timers: time, random: () => 0, fetch });
+  // A first watch lets the client hear from all nodes.
+  for (const pauseMs of [0, 1_000]) {
+    await time.pass(pauseMs);
+    const events = kv.watch({ bookmarks: true });
+    await time.run(events.next());
+    await events.return();
+  }
+  assertEquals(watched, ["n1.test", "n1.test", "n3.test"]);
+});
