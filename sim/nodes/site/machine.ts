@@ -48,6 +48,8 @@ export interface Volume extends Pick<Machine, "nodeId" | "configuration" | "isSt
   readonly files: readonly FileCopy[];
   /** The least revision that its node must still know. */
   readonly revision: number;
+  /** Whether a fault has ever damaged it. */
+  readonly wasDamaged: boolean;
 }
 
 /** A machine of the site. */
@@ -193,7 +195,8 @@ export class Machine {
   /** Copies the data directory, as a snapshot of the machine does. */
   copyVolume(): Volume {
     const { nodeId, configuration, isStray, past: { revision } } = this;
-    return { files: this.drive.read(DATA), nodeId, configuration, isStray, revision };
+    const wasDamaged = this.past.ledger?.wasDamaged ?? this.past.beganDamaged;
+    return { files: this.drive.read(DATA), nodeId, configuration, isStray, revision, wasDamaged };
   }
 
   /** Kills the node, disables the service, and puts a volume in place of the data directory. */
@@ -204,6 +207,7 @@ export class Machine {
     this.nodeId = volume.nodeId;
     this.configuration = volume.configuration;
     this.isStray = volume.isStray;
+    this.past.beganDamaged = volume.wasDamaged;
   }
 
   #onEvent(run: NodeRun, event: NodeEvent): void {

@@ -7,6 +7,8 @@ import type { Exit, NodeRun } from "./node_run.ts";
 export class PastState {
   /** All that its store has called durable; null until a node has run on it. */
   ledger: DiskLedger | null = null;
+  /** Whether the directory is the copy of one that a fault has damaged. */
+  beganDamaged = false;
   #revision: number;
   #isKept = false;
   /** The revisions that the running process has applied, with the time for which it had been healthy. */

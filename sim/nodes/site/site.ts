@@ -232,6 +232,7 @@ export class Site {
       name: machine.name,
       files: new StoredFiles(machine.drive.files, DATA),
     });
+    ledger.wasDamaged ||= machine.past.beganDamaged;
     new ObservedNode(this, { machine, parts, ledger }).start();
   }
 

@@ -9,7 +9,7 @@ export const ROLLBACKS: Workload = {
   rule: "backup",
   users: 1,
   pauseMs: 3_000,
-  create: () => {
+  create: ({ dateErrorMs }) => {
     let steps = 0;
     return {
       async step({ kv, draw }) {
@@ -31,7 +31,8 @@ export const ROLLBACKS: Workload = {
         if (draw.chance(0.5)) await kv.deletePrefix(prefix);
         await writeSome();
 
-        if (written?.timeMs !== undefined) {
+        // Once clocks that were ahead are corrected, the date of a revision is in the future.
+        if (written?.timeMs !== undefined && dateErrorMs !== Infinity) {
           assert((await kv.revisionAt({ timeMs: written.timeMs })).revision >= revision);
         }
         const { skipped } = await kv.applyRollback(await kv.planRollback({ prefix, to: revision }));
