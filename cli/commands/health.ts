@@ -1,6 +1,5 @@
 // `raftkv health`: checks each node.
 
-import { KvError } from "@raftkv/client";
 import { describeOnset, type Finding } from "@raftkv/core/api/findings";
 import { describeStore } from "@raftkv/core/identity/internal";
 import type { Command, Invocation } from "../command.ts";
@@ -55,7 +54,7 @@ async function health(invocation: Invocation): Promise<ExitCode> {
   const { output } = invocation;
   const failing = failingLevelsIn(invocation);
   const comparison = invocation.flags.has("compare") ? await compareContents(invocation) : null;
-  const compared = comparison instanceof KvError ? null : comparison;
+  const compared = comparison instanceof CommandFailure ? null : comparison;
   const responses = await survey(
     endpointsOf(invocation),
     (urls, request) => requestEach(invocation, request, { urls }),
@@ -75,7 +74,7 @@ async function health(invocation: Invocation): Promise<ExitCode> {
   // A split that is found elsewhere must not fail the probe of a sound node.
   const [split] = splitsIn(views);
   if (split?.kind === "stores") throw differentClusters(split);
-  if (comparison instanceof KvError) throw comparison;
+  if (comparison instanceof CommandFailure) throw comparison;
   if (split !== undefined || (compared !== null && hasDifference(compared))) return EXIT.failed;
   const hasTrouble = reasons.size > 0 || findings.some(({ level }) => failing.includes(level)) ||
     nodes.some((node) => "status" in node && node.refusesWrites !== undefined);

@@ -1,6 +1,6 @@
 // The service of a node that replicates the key-value store: its writes, reads and revisions.
 
-import { invariant } from "@raftkv/core";
+import { ApiError, invariant } from "@raftkv/core";
 import { lacksMemory, VERSIONS } from "@raftkv/core/internal";
 import {
   type Command,
@@ -125,11 +125,11 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
 
   async compareContents(limit: TimeLimit): Promise<TypeOf<"ContentComparison">> {
     const { state: version } = VERSIONS.contentHashes;
-    const left = this.clusterVersion >= version ? limit : await new Promise<TimeLimit>(
-      (resolve, reject) => this.version.await(version, limit, { resolve, reject }),
-    );
+    if (this.clusterVersion < version) {
+      throw new ApiError("members_outdated", `A comparison needs cluster version ${version}.`);
+    }
     const reply = await this.requests.replyTo(
-      left,
+      limit,
       (requestId, deadlineMs) => ({ kind: "compare_contents", requestId, deadlineMs }),
     );
     invariant(reply.kind === "contents_compared", "a comparison ends in its sides");

@@ -1,20 +1,30 @@
 // `raftkv health --compare`: has the members compare their contents.
 
 import { type Client, KvError } from "@raftkv/client";
+import { VERSIONS } from "@raftkv/core/internal";
 import type { Invocation } from "../../command.ts";
-import { connectFor } from "../../connect/connection.ts";
+import { connectFor, timeoutMsOf } from "../../connect/connection.ts";
+import { CommandFailure } from "../../failures.ts";
 
 type Status = Awaited<ReturnType<Client["status"]>>;
 
-/** Returns the status after a comparison, or the failure of the request. */
-export async function compareContents(
-  invocation: Invocation,
-): Promise<Status | KvError> {
-  await using client = connectFor(invocation, { isBulk: true });
+/** Returns the status after a comparison, or the reason why there is none. */
+export async function compareContents(invocation: Invocation): Promise<Status | CommandFailure> {
+  const failure = (reason: string, code: string) =>
+    new CommandFailure(`Cannot compare the contents: ${reason}`, { code });
+  await using client = connectFor(invocation);
   try {
-    return await client.status({ compare: true });
+    // A large store needs a long time limit, which must not delay these two refusals.
+    await client.members();
+    const { clusterVersion = 0 } = await client.status();
+    const { state: needed } = VERSIONS.contentHashes;
+    if (clusterVersion < needed) {
+      return failure(`Upgrade all members to cluster version ${needed}`, "members_outdated");
+    }
+    const timeoutMs = timeoutMsOf(invocation, { isBulk: true });
+    return await client.status({ compare: true, timeoutMs });
   } catch (error) {
-    if (error instanceof KvError) return error;
+    if (error instanceof KvError) return failure(error.message, error.code);
     throw error;
   }
 }

@@ -91,6 +91,9 @@ Deno.test("a comparison needs its cluster version", async () => {
   await using site = new Site();
   const node = await site.start({ "cluster-version-max": `${VERSIONS.contentHashes.state - 1}` });
   await site.connect(node).put("a", 1);
-  const response = await fetch(`${node.url}/cluster/comparison?timeout=10ms`);
+  const response = await fetch(`${node.url}/cluster/comparison`);
   assertMatch(await response.text(), /"members_outdated"/);
+  const { code, stderr } = await health(node, "--compare");
+  assertEquals(code, 1);
+  assertMatch(stderr, /Cannot compare the contents: Upgrade all members/);
 });
