@@ -9,15 +9,16 @@ Deno.test("a watch whose node falls silent passes over the other silent ones", a
   const fetch = async (address: string, { signal }: RequestInit): Promise<Response> => {
     const { hostname, pathname } = new URL(address);
     if (pathname === "/v1/watch") watched.push(hostname);
-    if (time.nowMs() >= 1_000 && hostname !== "n3.test") await aborted(signal!);
+    if (watched.length > 1 && hostname !== "n3.test") await aborted(signal!);
+    signal!.throwIfAborted();
     const body = pathname === "/health" ? '{"status":"ok"}' : '{"type":"bookmark","revision":1}\n';
     return new Response(body, { headers: { "RaftKV-Cluster": "c" } });
   };
   const endpoints = ["http://n1.test", "http://n2.test", "http://n3.test"];
   await using kv = connect({ endpoints, discover: false, timers: time, random: () => 0, fetch });
   // A first watch lets the client hear from all nodes.
-  for (const pauseMs of [0, 1_000]) {
-    await time.pass(pauseMs);
+  for (let count = 0; count < 2; count++) {
+    await time.settle();
     const events = kv.watch({ bookmarks: true });
     await time.run(events.next());
     await events.return();
