@@ -21,7 +21,9 @@ export interface SecondStoreGuardOptions {
   /** Identifies the node's data directory; undefined without one. */
   readonly incarnation: string | undefined;
   /** The replica of the node. */
-  readonly replica: Pick<Replica<unknown>, "id" | "members" | "configurationIndex">;
+  readonly replica:
+    & Pick<Replica<unknown>, "id" | "members" | "configurationIndex">
+    & Partial<Pick<Replica<unknown>, "damage">>;
   /** Hands an input to the replica. */
   readonly push: (input: Input) => void;
   /** Called at most once. The host must record the fence durably and end the node. */
@@ -58,8 +60,10 @@ export class SecondStoreGuard {
 
   /** The members that the host must ask for their rosters; none once the log names members. */
   get membersToAsk(): readonly Member[] {
-    const { id, members, configurationIndex } = this.#options.replica;
-    if (configurationIndex > 0 || this.#isFenced) return [];
+    const { id, members, configurationIndex, damage } = this.#options.replica;
+    // Damage may have taken the configuration from a directory that has data.
+    const isEmpty = configurationIndex === 0 && damage?.isWhole !== false;
+    if (!isEmpty || this.#isFenced) return [];
     return members.filter((member) => member.id !== id);
   }
 

@@ -17,13 +17,14 @@ function ofN3(directories: string, fields: Partial<RosterAnswer> = {}): RosterAn
 }
 
 /** The guard of n1, whose directory is `A`. */
-function guardOf(directories: string, index: number) {
+function guardOf(directories: string, index: number, { isStateLost = false } = {}) {
   const effects: string[] = [];
   const members = membersOf(directories);
+  const damage = { isWhole: !isStateLost, lost: [], isStateLost };
   const guard = new SecondStoreGuard({
     clusterId: "c",
     incarnation: "A",
-    replica: { id: "n1" as NodeId, members, configurationIndex: index as LogIndex },
+    replica: { id: "n1" as NodeId, members, configurationIndex: index as LogIndex, damage },
     push: () => effects.push("message"),
     onFenced: ({ kind }) => effects.push(kind),
   });
@@ -64,6 +65,11 @@ Deno.test("a silent member delays an empty node until the wait is over, and othe
   for (const { guard } of [empty, used]) guard.onMessage({ kind: "tick" });
   empty.guard.onWaitOver();
   assertEquals([empty.effects, used.effects], [["message"], ["message"]]);
+});
+
+Deno.test("a node whose damaged snapshot had its members does not count as empty", () => {
+  assertEquals(guardOf("???", 0).guard.membersToAsk.length, 2);
+  assertEquals(guardOf("???", 0, { isStateLost: true }).guard.membersToAsk, []);
 });
 
 Deno.test("only a member that a store has never met can end it, and two stores never link", () => {
