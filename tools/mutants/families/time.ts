@@ -92,7 +92,7 @@ export const TIME: readonly Mutant[] = [
     row: "own 310",
     bug: "a node dates tokens by its own clock, against those of a majority",
     file: "server/node/kv_node_service.ts",
-    anchor: "majorityDateMs(options.replica, host.clock)",
+    anchor: "majorityDateMs(replica, host.clock)",
     replacement: "host.clock.dateMs()",
     killer: {
       harness: "test",
