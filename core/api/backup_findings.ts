@@ -76,11 +76,16 @@ function otherStores({ nodes, storeId }: ClusterStatusAnswer): readonly Finding[
 }
 
 function otherStore(found: readonly Found[], { hasId }: { readonly hasId: boolean }): Finding {
-  const { store, kind, setBack, nodeId, directory, file, revision, ageMs } = found
+  const { store, kind, setBack, nodeId, file, revision, ageMs } = found
     .reduce((latest, each) => each.revision > latest.revision ? each : latest);
-  const holders = found.map((each) => each.nodeId).join(", ");
+  const holdersOf = (some: readonly Found[]) => some.map((each) => each.nodeId).join(", ");
   const newest = `up to revision ${revision}, ${describeAge(ageMs)} old`;
-  const removal = `run raftkv snapshot remove ${directory} --store ${store} on ${holders}.`;
+  const commands = Array.from(
+    Map.groupBy(found, ({ directory }) => directory),
+    ([directory, there]) =>
+      `raftkv snapshot remove ${directory} --store ${store} on ${holdersOf(there)}`,
+  );
+  const removal = `run ${commands.join(", and ")}.`;
   if (kind === "lost") {
     return {
       kind: "backup",
@@ -96,7 +101,7 @@ function otherStore(found: readonly Found[], { hasId }: { readonly hasId: boolea
   const what = kind === "other" ? `of another store, ${store},` : "that name no store";
   return {
     ...WARNING,
-    problem: `Backups ${what} stay on ${holders} (${newest}).`,
+    problem: `Backups ${what} stay on ${holdersOf(found)} (${newest}).`,
     remedy: kind === "uncertain" && !hasId
       ? "No node deletes them. Let the cluster reach version 6, and then remove them."
       : `No node deletes them. Once you do not need them, ${removal}`,

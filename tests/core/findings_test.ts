@@ -105,6 +105,16 @@ Deno.test("a node that knows no members yet does not advise a recovery", () => {
   assertEquals(findingsOf({ ...SOUND, leaderId: null, nodes: [] }), []);
 });
 
+Deno.test("the remedy for other backups names the directory of each member", () => {
+  const others = [{ store: "ab", kind: "other", count: 1, file: "f", revision: 9, ageMs: 0 }];
+  const nodes = ["/a", "/b", "/a"].map((path, at) => ({
+    ...withDirectory({ path, others }).nodes[1]!,
+    id: `n${at + 1}`,
+  }));
+  const { remedy } = findingsOf({ ...SOUND, nodes })[0]!;
+  assertMatch(remedy, /remove \/a --store ab on n1, n3, and .* remove \/b --store ab on n2\.$/);
+});
+
 Deno.test("critical findings come first", () => {
   const findings = findingsOf({ ...SOUND, ...withPeer({ reachable: false }), shortOfRoom: true });
   assertEquals(findings.map(({ kind }) => kind), ["disk", "member"]);
