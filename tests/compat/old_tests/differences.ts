@@ -196,7 +196,11 @@ export const DIFFERENCES: readonly Difference[] = [
     kind: "detail that no program can rely on",
     reason:
       "That a table of all peer messages is complete: a new version of the protocol adds some.",
-    typeErrors: { "12989dbe:tests/core/codec/random_message.ts": ["192:14"] },
+    typeErrors: {
+      "12989dbe:tests/core/codec/random_message.ts": ["192:14"],
+      "13c6f511:tests/core/codec/message_bytes_test.ts": ["15:7"],
+      "13c6f511:tests/core/codec/random_message.ts": ["188:14"],
+    },
   },
   {
     kind: "detail that no program can rely on",
