@@ -56,11 +56,6 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} takes more than 250 ms for 1% of its syncs"
-      - alert: RaftKVContentsDiffer
-        expr: raftkv_server_contents_differ == 1
-        labels: { severity: critical }
-        annotations:
-          summary: "{{ $labels.instance }} has seen members with different contents: run raftkv health"
       - alert: RaftKVDiskFull
         expr: raftkv_disk_full == 1
         labels: { severity: critical }

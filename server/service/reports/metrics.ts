@@ -55,11 +55,6 @@ function consensusMetrics(service: ClusterService): readonly string[] {
       "Time to write and sync a batch.",
       monitor.fsync,
     ),
-    metric(
-      "raftkv_server_contents_differ",
-      "Whether the node has seen that members have different contents.",
-      service.contents.difference !== null,
-    ),
     metric("raftkv_disk_full", "Whether the disk is nearly full.", service.isShortOfRoom),
     metric("raftkv_auth_enabled", "Whether requests need a token.", service.guard.isEnforced),
   ];

@@ -49,10 +49,6 @@ Deno.test("an outvoted node is fenced, and recover still finds its data", async 
   assertEquals(code, 1);
   assertMatch(stdout, /not compared: n3\n/);
   assertMatch(stdout, /critical: .* differ: n1, n2 against n3. They last agreed at revision 2\./);
-  assertMatch(
-    await (await fetch(`${n1.url}/metrics`)).text(),
-    /^raftkv_server_contents_differ 1$/m,
-  );
   assert(site.events.some(({ kind }) => kind === "contents_differ"));
 
   await site.connect(n1).changeMembers({ remove: ["n3"] });
