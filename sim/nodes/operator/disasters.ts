@@ -1,5 +1,6 @@
 // The losses of a whole store, real or apparent, and the way to the store that serves afterwards.
 
+import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { basename } from "node:path/posix";
 import { BACKUPS, ROTATION_MS } from "../checks/backup_shelf.ts";
 import { noResponse } from "../clients/store_client.ts";
@@ -70,7 +71,9 @@ async function startAnew(job: Job): Promise<number> {
     );
   }
   site.world.hit("an empty store passes the revision of a lost one's backups");
-  if (job.dice.chance(0.5)) return 0;
+  // Without ids only a lower revision tells the stores apart, and no backup may have recorded one.
+  const lacksIds = (site.plan.versionMax ?? Infinity) < STATE_VERSIONS.storeId;
+  if (job.dice.chance(0.5) || lacksIds) return 0;
   const name = basename(await advice() ?? "");
   const host = [...site.members].find(({ backups }) => backups.goodOf(lost.name).includes(name));
   if (host === undefined) return 0;
