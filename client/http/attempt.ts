@@ -96,7 +96,7 @@ function resendingSender(send: SendRequest): SendRequest {
 function senderOn(fetch: Fetch): SendRequest {
   return async (endpoint, { operation, scope, limitMs, store = {} }) => {
     const { op, fields } = operation;
-    const timeout = isTimed(op) ? `${serverMs(limitMs)}ms` : undefined;
+    const timeout = isTimed(op, serverMs(limitMs)) ? `${serverMs(limitMs)}ms` : undefined;
     const { target, ...init } = httpRequestOf({ ...operation, fields: { ...fields, timeout } });
     const range = encodeAcceptedStore(store);
     const headers = { ...init.headers };

@@ -68,10 +68,13 @@ export function fieldsIn<Name extends OperationName>(op: Name, options: object):
   return Object.fromEntries(fields) as RequestOf<Name>;
 }
 
-/** Whether the client tells the node its time limit for an operation. */
-export function isTimed(op: OperationName): boolean {
-  // A status would wait that long for a member that is down.
-  return op !== "status" && locationsOf(op).has("timeout");
+/** The time for which a node's status waits for a silent member, unless it is told another. */
+const STATUS_MS = 1_000;
+
+/** Whether the client tells the node this time limit for an operation. */
+export function isTimed(op: OperationName, limitMs: number): boolean {
+  // A status uses up its limit if a member is silent, so the client only shortens it.
+  return op === "status" ? limitMs < STATUS_MS : locationsOf(op).has("timeout");
 }
 
 /** An HTTP request without its endpoint. */

@@ -169,7 +169,7 @@ export class SocketPool {
       return { kind: "failure", failure: otherStore("not_applied"), from: socket.from };
     }
     const { op, fields } = operation;
-    const timeout = isTimed(op) ? { timeout: serverMs(limitMs) } : {};
+    const timeout = isTimed(op, serverMs(limitMs)) ? { timeout: serverMs(limitMs) } : {};
     const sentMs = this.#context.timers.nowMs();
     let id: number | null = 0;
     try {

@@ -25,3 +25,16 @@ Deno.test("a watch whose node falls silent passes over the other silent ones", a
   }
   assertEquals(watched, ["n1.test", "n1.test", "n3.test"]);
 });
+
+Deno.test("a status with a short time limit arrives although a member is silent", async () => {
+  const time = new VirtualTime();
+  const status = { clusterId: "c", nodeId: "n1", leaderId: "n1", term: 1, nodes: [] };
+  const fetch = async (address: string, { signal }: RequestInit): Promise<Response> => {
+    const waitMs = parseInt(new URL(address).searchParams.get("timeout") ?? "1000");
+    await new Promise<void>((resolve) => time.after(waitMs + 1, resolve));
+    signal!.throwIfAborted();
+    return Response.json(status);
+  };
+  await using kv = connect({ endpoints: ["http://n1.test"], discover: false, timers: time, fetch });
+  assertEquals(await time.run(kv.status({ timeoutMs: 2_000 })), status);
+});
