@@ -2,9 +2,14 @@
 
 import type { ContentHash } from "@raftkv/core/raft";
 import type { StorageTask } from "@raftkv/core/replica";
-import type { Host } from "../host/host.ts";
+import type { Host, Timer } from "../host/host.ts";
 
 type HashTask = Extract<StorageTask, { kind: "hash_contents" }>;
+
+// All members hash at the same time, so a write meets a slice at each of its hops. The slices are therefore
+// shorter than the scheduler allows, and a rest follows each.
+const SLICE_MS = 1;
+const REST_MS = 2;
 
 /** Works on one hash at a time. Of the tasks that arrive meanwhile, it keeps the last. */
 export class ContentHasher {
@@ -14,6 +19,7 @@ export class ContentHasher {
   #current: HashTask | null = null;
   #next: HashTask | null = null;
   #workMs = 0;
+  #rest: Timer | undefined;
 
   constructor(
     host: Pick<Host, "clock" | "scheduler">,
@@ -33,6 +39,7 @@ export class ContentHasher {
   /** Abandons the tasks. */
   stop(): void {
     this.#current = this.#next = null;
+    this.#rest?.cancel();
   }
 
   #beginNext(): void {
@@ -47,20 +54,23 @@ export class ContentHasher {
     if (task === null) return;
     const { clock, scheduler } = this.#host;
     const startMs = clock.nowMs();
-    const hash = this.#advance(task);
+    const hash = this.#advance(task, startMs + SLICE_MS);
     this.#workMs += clock.nowMs() - startMs;
-    if (hash === null) return scheduler.defer(this.#runSlice);
+    if (hash === null) {
+      this.#rest = clock.setTimer(REST_MS, () => scheduler.defer(this.#runSlice));
+      return;
+    }
     this.#onHashed({ round: task.round, hash, workMs: this.#workMs });
     this.#beginNext();
   };
 
   /** Returns the hash, or null if the slice ends first. */
-  #advance({ steps }: HashTask): string | null {
+  #advance({ steps }: HashTask, endMs: number): string | null {
     try {
       do {
         const step = steps.next();
         if (step.done === true) return step.value;
-      } while (!this.#host.scheduler.isSpent);
+      } while (this.#host.clock.nowMs() < endMs);
       return null;
     } catch (error) {
       // Contents that cannot be read equal no others.
