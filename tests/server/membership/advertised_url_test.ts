@@ -282,3 +282,19 @@ Deno.test("a member displaces another only from a URL that leads to itself, and 
   assertEquals(await contestedMoves({ isOwn: false }), ["n1 null", "n1 null"]);
   assertEquals(await contestedMoves({ isOwn: true }), ["n1,n2 1", "n1 null"]);
 });
+
+Deno.test("a move holds only for the configuration that the member has seen", async () => {
+  const replica = replicaOfN1(IDS.map((id) => ({ id: id as NodeId, url: `http://${id}` })), "n3");
+  const expected = Promise.withResolvers<LogIndex | null>();
+  new AdvertisedUrlUpdater({
+    clock: systemHost.clock,
+    replica: { ...replica, configuration: { ...replica.configuration, index: 7 as LogIndex } },
+    url: "http://new",
+    isAdvertised: true,
+    signal: new AbortController().signal,
+    isOwn: () => Promise.resolve(true),
+    move: (_moves, index) => Promise.resolve(expected.resolve(index)),
+    onRefused: expected.reject,
+  }).update();
+  assertEquals(await expected.promise, 7);
+});
