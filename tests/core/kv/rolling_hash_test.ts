@@ -34,6 +34,15 @@ Deno.test("a hash that is written and read back continues as before", () => {
   assertEquals(moved.toString(), digest.toString());
 });
 
+Deno.test("bytes of every length and alignment have the digest that all releases give them", () => {
+  const bytes = Uint8Array.from({ length: 4_200 }, (_, at) => at * at + (at >> 8));
+  const digest = new RollingHash();
+  for (let size = 0; size < 4_190; size++) {
+    digest.addBytes(bytes.subarray(size % 7, size % 7 + size));
+  }
+  assertEquals(digest.toString(), "a45fb8874116d15e");
+});
+
 function digestOf(add: (digest: RollingHash) => void): string {
   const digest = new RollingHash();
   add(digest);
