@@ -91,6 +91,17 @@ Deno.test("nothing is written ahead behind a batch that is as large, nor behind 
   await store.close();
 });
 
+Deno.test("a log of large batches has each byte written once", async () => {
+  const vfs = new MemoryVfs();
+  const store = await openOn(vfs, 8_000_000);
+  const writes = countWrites(vfs);
+  for (let index = 1; index <= 10; index++) {
+    await store.append(batchOf([{ ...entryOf(index, 1), payload: new Uint8Array(65_536) }]));
+  }
+  assertEquals(writes(), 10);
+  await store.close();
+});
+
 /** Bytes that are preallocated in a large segment. */
 const BLANK_BYTES = 262_144;
 
