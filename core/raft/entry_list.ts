@@ -82,8 +82,9 @@ export class EntryList {
     return Array.from({ length: count }, (_, at) => this.at(start + at) as StoredEntry);
   }
 
-  push(entry: StoredEntry): void {
-    this.#recent.push(isCorrupt(entry) ? entry : trimmed(entry));
+  /** @param use That of all entries that are appended together. */
+  push(entry: StoredEntry, use?: BufferUse): void {
+    this.#recent.push(isCorrupt(entry) ? entry : trimmed(entry, use));
     if (this.#recent.length < RECENT_ENTRIES + BLOCK_ENTRIES) return;
     const oldest = this.#recent.slice(0, BLOCK_ENTRIES);
     // A corrupt entry is to be replaced by a copy.
@@ -143,10 +144,26 @@ function isLarge(payload: Uint8Array): boolean {
   return payload.length > PACKED_BYTES_MAX;
 }
 
-/** Copies a large payload that would keep a much larger buffer alive, such as that of its message. */
-function trimmed(entry: Entry): Entry {
+/** The size of the large payloads in each buffer. */
+export type BufferUse = ReadonlyMap<ArrayBufferLike, number>;
+
+/** Returns how much of their message or segment some entries need; undefined if none is large. */
+export function bufferUseOf(entries: readonly StoredEntry[]): BufferUse | undefined {
+  let use: Map<ArrayBufferLike, number> | undefined;
+  for (const entry of entries) {
+    if (isCorrupt(entry) || !isLarge(entry.payload)) continue;
+    const { buffer, length } = entry.payload;
+    (use ??= new Map()).set(buffer, (use.get(buffer) ?? 0) + length);
+  }
+  return use;
+}
+
+/** Copies a large payload that would keep a much larger buffer alive than it and its batch need. */
+function trimmed(entry: Entry, use?: BufferUse): Entry {
   const { payload } = entry;
-  const isWasteful = isLarge(payload) && payload.buffer.byteLength > payload.length * 17 / 16;
+  if (!isLarge(payload)) return entry;
+  const usedBytes = use?.get(payload.buffer) ?? payload.length;
+  const isWasteful = payload.buffer.byteLength > usedBytes * 17 / 16;
   return isWasteful ? { ...entry, payload: new Uint8Array(payload) } : entry;
 }
 

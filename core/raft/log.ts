@@ -3,7 +3,7 @@
 
 import { invariant } from "../assert.ts";
 import { type Entry, isCorrupt, type StoredEntry } from "./entry.ts";
-import { EntryList } from "./entry_list.ts";
+import { type BufferUse, bufferUseOf, EntryList } from "./entry_list.ts";
 import { indexAfter, indexBefore, type LogIndex, type LogPosition, type Term } from "./ids.ts";
 
 /**
@@ -20,7 +20,8 @@ export class RaftLog {
   /** @param entries Contiguous, from right after `base`. */
   constructor(base: LogPosition, entries: readonly StoredEntry[]) {
     this.#base = base;
-    for (const entry of entries) this.append(entry);
+    const use = bufferUseOf(entries);
+    for (const entry of entries) this.append(entry, use);
   }
 
   /** The positions of the corrupt entries, in order. */
@@ -85,11 +86,12 @@ export class RaftLog {
     return entry;
   }
 
-  append(entry: StoredEntry): void {
+  /** @param use That of all entries that are appended together. */
+  append(entry: StoredEntry, use?: BufferUse): void {
     const last = this.last;
     invariant(entry.index === last.index + 1, "the log has no gap", () => ({ last, entry }));
     invariant(entry.term >= last.term, "terms in the log never go back", () => ({ last, entry }));
-    this.#entries.push(entry);
+    this.#entries.push(entry, use);
     if (isCorrupt(entry)) this.#corrupt.push(entry.index);
   }
 

@@ -34,8 +34,8 @@ export function placeIn(page: Page, key: Key, arena: ArenaReader): Place {
   const { addresses } = page;
   let low = 0;
   let high = addresses.length;
-  while (low < high) {
-    const at = (low + high) >>> 1;
+  // It begins at the end, since snapshots and imports bring their keys in order.
+  for (let at = high - 1; low < high; at = (low + high) >>> 1) {
     const address = addresses[at]!;
     const order = compareKeyAt(arena.blockOf(address), address, key);
     if (order === 0) return { page, at, isFound: true };

@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import type { Entry, LogIndex, StoredEntry, Term } from "@raftkv/core/raft";
 import { entrySizeBytes } from "@raftkv/core/raft";
 import fc from "fast-check";
-import { EntryList } from "../../../core/raft/entry_list.ts";
+import { bufferUseOf, EntryList } from "../../../core/raft/entry_list.ts";
 
 function entryAt(index: number, payload = new Uint8Array(index % 7).fill(index)): Entry {
   const term = 1 + Math.floor(index / 100) as Term;
@@ -97,4 +97,18 @@ Deno.test("a large payload is copied at most once, when it is appended", () => {
   assert(payloadAt(1) === whole && payloadAt(3) === copy);
   assertEquals(list.slice(0, 5), entries);
   assertEquals(entries.map((_, at) => list.sizeBytesAt(at)), entries.map(entrySizeBytes));
+});
+
+Deno.test("large payloads that fill their message together stay in it", () => {
+  const message = new Uint8Array(10_100);
+  const entries = [0, 1].map((at) =>
+    entryAt(at + 1, message.subarray(at * 5_000, (at + 1) * 5_000))
+  );
+  const buffersOf = (batch: readonly Entry[]) => {
+    const list = new EntryList();
+    for (const entry of batch) list.push(entry, bufferUseOf(batch));
+    return list.slice(0).map((entry) => (entry as Entry).payload.buffer === message.buffer);
+  };
+  assertEquals(buffersOf(entries), [true, true]);
+  assertEquals(buffersOf(entries.slice(1)), [false]);
 });

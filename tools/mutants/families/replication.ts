@@ -216,7 +216,7 @@ export const REPLICATION: readonly Mutant[] = [
     row: "R19",
     bug: "of many entries committed at once, those that were not handed over are taken for applied",
     file: "core/raft/node.ts",
-    anchor: "    state.applyingIndex = (state.applyingIndex + count) as LogIndex;",
+    anchor: "    state.applyingIndex = (state.applyingIndex + committed.length) as LogIndex;",
     replacement: "    state.applyingIndex = state.commitIndex;",
     also: [{
       file: "core/raft/node.ts",
