@@ -31,11 +31,8 @@ export class JsonBuilder implements JsonSink {
   readonly #text: string;
   readonly #unfinished: Unfinished[] = [];
   #partsLeft = REQUEST_PARTS_MAX;
-  /** The number of open arrays and objects that are skipped. */
-  #skipping = 0;
-  /** The start and the depth of a skipped value. */
-  #valueStart = NONE;
-  #valueDepth = 0;
+  /** Whether the last array or object that began is within the limit. */
+  #isKept = true;
   /** The start of a string that came in parts, and the parts so far. */
   #stringStart = NONE;
   #parts = "";
@@ -45,39 +42,31 @@ export class JsonBuilder implements JsonSink {
     this.#text = text;
   }
 
-  /** An array or object begins. */
-  onOpen(isList: boolean, start: number): void {
-    if (this.#skipping > 0) {
-      this.#skipping++;
-      if (this.#skipping > this.#valueDepth) this.#valueDepth = this.#skipping;
-      return;
-    }
-    const isWithinLimit = this.#isWithinLimit();
-    if (!isWithinLimit || this.#isValue) {
-      this.#skipping = 1;
-      this.#valueDepth = 1;
-      this.#valueStart = isWithinLimit ? start : NONE;
-      return;
-    }
+  /** Whether the array or object that begins is a value for the store, or beyond the limit. */
+  wantsText(): boolean {
+    this.#isKept = this.#isWithinLimit();
+    return this.#isValue || !this.#isKept;
+  }
+
+  /** Such an array or object. */
+  onText(json: RawJson): void {
+    if (this.#isKept) this.#put(json);
+  }
+
+  /** Any other array or object begins. */
+  onOpen(isList: boolean): void {
     const container = isList ? [] : {};
     this.#put(container);
     this.#unfinished.push({ container, name: "" });
   }
 
   /** The innermost array or object ends. */
-  onClose(end: number): void {
-    if (this.#skipping === 0) {
-      this.#unfinished.pop();
-      return;
-    }
-    this.#skipping--;
-    if (this.#skipping > 0 || this.#valueStart === NONE) return;
-    this.#put(new RawJson(this.#text.slice(this.#valueStart, end), this.#valueDepth));
+  onClose(): void {
+    this.#unfinished.pop();
   }
 
   /** A part of a string or name. */
   onPart(start: number, end: number): void {
-    if (this.#skipping > 0) return;
     if (this.#stringStart === NONE) this.#stringStart = start;
     this.#parts += this.#decode(start, end);
   }
@@ -85,12 +74,11 @@ export class JsonBuilder implements JsonSink {
   /** The name of a member. */
   onName(start: number, end: number): void {
     const top = this.#unfinished.at(-1);
-    if (this.#skipping === 0 && top !== undefined) top.name = this.#stringTo(start, end);
+    if (top !== undefined) top.name = this.#stringTo(start, end);
   }
 
   /** A string. */
   onString(start: number, end: number): void {
-    if (this.#skipping > 0) return;
     const from = this.#stringStart === NONE ? start : this.#stringStart;
     const text = this.#stringTo(start, end);
     if (!this.#isWithinLimit()) return;
@@ -102,7 +90,7 @@ export class JsonBuilder implements JsonSink {
 
   /** A number. */
   onNumber(start: number, end: number): void {
-    if (this.#skipping > 0 || !this.#isWithinLimit()) return;
+    if (!this.#isWithinLimit()) return;
     const source = this.#text.slice(start, end);
     const number = Number(source);
     const isExact = this.#isValue
@@ -113,7 +101,7 @@ export class JsonBuilder implements JsonSink {
 
   /** A literal. */
   onLiteral(value: boolean | null): void {
-    if (this.#skipping === 0 && this.#isWithinLimit()) this.#put(value);
+    if (this.#isWithinLimit()) this.#put(value);
   }
 
   /** Whether the next token belongs to a value for the store. */
@@ -178,5 +166,5 @@ export class JsonBuilder implements JsonSink {
   }
 }
 
-/** The start of a skipped value that is not kept, and of no string. */
+/** The start of no string. */
 const NONE = -1;

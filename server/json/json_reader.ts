@@ -2,6 +2,8 @@
 // memory that it needs grows with the text.
 
 import { ApiError } from "@raftkv/core/api";
+import { JsonValidator } from "./json_validator.ts";
+import type { RawJson } from "./raw_json.ts";
 import { insideEnd, NO_NUMBER, numberEnd, spaceEnd } from "./tokenizer.ts";
 
 /** Most levels of arrays and objects in a body. */
@@ -9,6 +11,10 @@ export const BODY_DEPTH_MAX = 200;
 
 /** Receives tokens in order, by their positions in the text. */
 export interface JsonSink {
+  /** Whether the array or object that begins is wanted as text, in place of its tokens. */
+  wantsText?(): boolean;
+  /** Such an array or object. */
+  onText?(json: RawJson): void;
   /** An array or object begins. */
   onOpen(isList: boolean, start: number): void;
   /** The innermost array or object ends before `end`. */
@@ -47,6 +53,8 @@ export class JsonReader {
   /** The end of this slice. */
   #until = 0;
   #expected: Expected = "value";
+  /** Reads the array or object that the sink wants as text; null outside of one. */
+  #validator: JsonValidator | null = null;
 
   /** Creates a reader at the start of the text. */
   constructor(text: string, sink: JsonSink) {
@@ -63,11 +71,16 @@ export class JsonReader {
   read(units: number): boolean {
     this.#until = this.#at + units;
     while (this.#at < this.#until) {
+      if (this.#validator !== null) {
+        this.#validate(this.#validator);
+        continue;
+      }
       if (this.#expected === "restOfString" || this.#expected === "restOfName") {
         this.#onInside(this.#expected === "restOfName");
         continue;
       }
-      this.#at = spaceEnd(this.#text, { from: this.#at, until: this.#until });
+      const until = Math.min(this.#until, this.#text.length);
+      this.#at = spaceEnd(this.#text, { from: this.#at, until });
       if (this.#at === this.#until) break;
       if (this.#at === this.#text.length && this.#expected === "nothing") return true;
       this.#onToken(this.#text.charCodeAt(this.#at));
@@ -148,13 +161,26 @@ export class JsonReader {
   }
 
   #begin(isList: boolean): void {
-    if (this.#open.length === BODY_DEPTH_MAX) {
-      const message = `The body nests deeper than ${BODY_DEPTH_MAX} levels.`;
-      throw new ApiError("invalid_body", message);
+    const depthMax = BODY_DEPTH_MAX - this.#open.length;
+    if (depthMax === 0) throw tooDeep();
+    if (this.#sink.wantsText?.()) {
+      this.#validator = new JsonValidator(this.#text, { start: this.#at, depthMax });
+      return;
     }
     this.#open.push(isList);
     this.#sink.onOpen(isList, this.#at++);
     this.#expected = isList ? "valueOrEnd" : "nameOrEnd";
+  }
+
+  #validate(validator: JsonValidator): void {
+    const verdict = validator.read(this.#until);
+    this.#at = validator.at;
+    if (verdict === "incomplete") return;
+    if (verdict === "invalid") return this.#fail();
+    if (verdict === "too deep") throw tooDeep();
+    this.#validator = null;
+    this.#sink.onText?.(validator.result);
+    this.#afterValue();
   }
 
   #close(): void {
@@ -192,6 +218,10 @@ export class JsonReader {
     const place = this.#at < this.#text.length ? `at character ${this.#at + 1}` : "at its end";
     throw new ApiError("invalid_json", `The body is not valid JSON ${place}.`);
   }
+}
+
+function tooDeep(): ApiError {
+  return new ApiError("invalid_body", `The body nests deeper than ${BODY_DEPTH_MAX} levels.`);
 }
 
 const QUOTE = 0x22;

@@ -17,10 +17,13 @@ export class RawJson {
   readonly source: string;
   /** The levels of arrays and objects in it; 0 for a scalar. */
   readonly depth: number;
+  /** Whether it is known to have no such white space. */
+  readonly isCompact: boolean;
 
   /** Creates it from valid JSON. */
-  constructor(source: string, depth: number) {
+  constructor(source: string, depth: number, { isCompact = false } = {}) {
     this.source = source;
     this.depth = depth;
+    this.isCompact = isCompact;
   }
 }

@@ -5,6 +5,7 @@ import { ExactNumber, RawJson } from "../../../server/json/raw_json.ts";
 import { JsonBuilder, REQUEST_PARTS_MAX } from "../../../server/json/json_builder.ts";
 import { JsonInput, SLICE_UNITS } from "../../../server/json/json_input.ts";
 import { BODY_DEPTH_MAX, JsonReader } from "../../../server/json/json_reader.ts";
+import { storedValueOf } from "../../../server/json/stored_value.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
 
 function read(text: string): JsonInput {
@@ -209,4 +210,73 @@ Deno.test("a body of the largest size, whatever is in it, is read by as many sli
     if (status === 200) assertEquals(answer.status, 200, name);
     else await assertFailure(answer, status, code);
   }
+});
+
+/** Returns the depth of a text or the reason of its refusal, by its tokens or by the validator. */
+function verdictOf(text: string, { units, wantsText }: { units: number; wantsText: boolean }) {
+  let [open, depth] = [0, 0];
+  const nothing = () => {};
+  const reader = new JsonReader(text, {
+    wantsText: () => wantsText,
+    onText: (json) => depth = json.depth,
+    onOpen: () => depth = Math.max(depth, ++open),
+    onClose: () => open--,
+    onPart: nothing,
+    onName: nothing,
+    onString: nothing,
+    onNumber: nothing,
+    onLiteral: nothing,
+  });
+  try {
+    while (!reader.read(units));
+    return depth;
+  } catch (thrown) {
+    assert(thrown instanceof ApiError);
+    return `${thrown.code}: ${thrown.message}`;
+  }
+}
+
+function assertSameVerdict(text: string, units: number): void {
+  const expected = verdictOf(text, { units: SLICE_UNITS, wantsText: false });
+  assertEquals(verdictOf(text, { units, wantsText: true }), expected, text);
+}
+
+Deno.test("the validator accepts and refuses as the tokens do, and names the same place", () => {
+  const filler = fc.tuple(fc.constantFrom("a", "é", "😀", "\\n"), fc.nat(1_200))
+    .map(([unit, count]) => `"${unit.repeat(count)}"`);
+  const units = fc.constantFrom(1, 7, 300, SLICE_UNITS);
+  fc.assert(
+    fc.property(filler, fc.oneof(someJson, nearlyJson), units, (first, text, units) => {
+      assertSameVerdict(`[${first},${text}]`, units);
+      assertSameVerdict(`{${first}:${text}}`, units);
+    }),
+    { numRuns: 500 },
+  );
+  for (const depth of [BODY_DEPTH_MAX, BODY_DEPTH_MAX + 1]) {
+    assertSameVerdict("[".repeat(depth) + "]".repeat(depth), 7);
+  }
+});
+
+Deno.test("the validator agrees with the tokens on every character in every state", () => {
+  const values = ['"\\u00e9\\n"', "-10.25e+10", "0.5E1", "-0", "true", "false", "null", "[]", "{}"];
+  const characters = [...Array.from({ length: 129 }, (_, code) => String.fromCharCode(code)), "😀"];
+  for (const text of values.flatMap((value) => [`[${value},1]`, `{"\\t":${value},"":1}`])) {
+    for (let at = 0; at <= text.length; at++) {
+      assertSameVerdict(text.slice(0, at), SLICE_UNITS);
+      for (const each of characters) {
+        assertSameVerdict(text.slice(0, at) + each + text.slice(at), SLICE_UNITS);
+      }
+    }
+  }
+});
+
+Deno.test("a value is stored without the white space between its tokens, and with all other", () => {
+  fc.assert(fc.property(someJson, (text) => {
+    const { value } = read(`{"value":[${text}]}`).result as { readonly value: unknown };
+    const compact = `[${text}]`.replace(/("(?:[^"\\]|\\.)*")|[ \t\n\r]/g, "$1");
+    assertEquals(storedValueOf(value, { isBase64: false }), {
+      value: new TextEncoder().encode(compact),
+      encoding: "json",
+    });
+  }));
 });

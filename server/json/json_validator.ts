@@ -1,0 +1,118 @@
+// Validates an array or object without splitting it into tokens. A value for the store stays text.
+
+import { ACTION, ARRAY, FIRST_STATE, OBJECT, placeOf, TRANSITIONS } from "./json_grammar.ts";
+import { RawJson } from "./raw_json.ts";
+import { insideEnd } from "./tokenizer.ts";
+
+/** The result of a slice. */
+export type Verdict = "complete" | "incomplete" | "invalid" | "too deep";
+
+/** The characters between two checks for a long string, which `insideEnd` passes faster than the table. */
+const RUN_UNITS = 2_048;
+const FIRST_RUN_UNITS = 256;
+
+/** The UTF-8 of a run. To read its characters from the string would take as long as all the rest. */
+const runBytes = new Uint8Array(3 * RUN_UNITS);
+const encoder = new TextEncoder();
+
+/** Validates one array or object, in slices. */
+export class JsonValidator {
+  /** The next position to read. In an invalid text, it is the start of the fault. */
+  at: number;
+  readonly #text: string;
+  readonly #start: number;
+  readonly #depthMax: number;
+  /** The state after a value, for each open array or object. */
+  readonly #open: number[] = [];
+  #state = ARRAY.first;
+  #depth = 0;
+  #isCompact = true;
+
+  /** Creates a validator at the opening bracket. */
+  constructor(text: string, { start, depthMax }: { start: number; depthMax: number }) {
+    this.#text = text;
+    this.at = this.#start = start;
+    this.#depthMax = depthMax;
+  }
+
+  /** The array or object, once it is complete. */
+  get result(): RawJson {
+    const source = this.#text.slice(this.#start, this.at);
+    return new RawJson(source, this.#depth, { isCompact: this.#isCompact });
+  }
+
+  /** Reads to a position, or to the end of an escape that crosses it. */
+  read(position: number): Verdict {
+    const text = this.#text;
+    const until = Math.min(position, text.length);
+    // A text may have thousands of short values, so a run is not much longer than all before it.
+    while (this.at < until) {
+      const units = Math.min(FIRST_RUN_UNITS + 2 * (this.at - this.#start), RUN_UNITS);
+      const verdict = this.#run(Math.min(this.at + units, until));
+      if (verdict !== "incomplete") return verdict;
+      if (placeOf(this.#state) === "string") this.at = insideEnd(text, { from: this.at, until });
+    }
+    return this.at < text.length ? "incomplete" : this.#refuse(this.#state, this.at);
+  }
+
+  #run(until: number): Verdict {
+    const { written } = encoder.encodeInto(this.#text.slice(this.at, until), runBytes);
+    // The loop would load and check an import at each use.
+    const { close, skipSpace, endNumber, refuse, openArray } = ACTION;
+    const [table, firstState, open] = [TRANSITIONS, FIRST_STATE, this.#open];
+    let state = this.#state;
+    for (let at = 0; at < written; at++) {
+      const next = table[state + runBytes[at]!]!;
+      if (next >= firstState) {
+        state = next;
+      } else if (next === close && open.length === 1) {
+        this.at += unitsIn(runBytes, at + 1);
+        return "complete";
+      } else if (next === close) {
+        open.pop();
+        state = open[open.length - 1]!;
+      } else if (next === skipSpace || next === endNumber) {
+        this.#isCompact = false;
+        if (next === endNumber) state = open[open.length - 1]!;
+      } else if (next === refuse) {
+        return this.#refuse(state, this.at + unitsIn(runBytes, at));
+      } else {
+        if (open.length === this.#depthMax) return "too deep";
+        const { first, afterValue } = next === openArray ? ARRAY : OBJECT;
+        this.#depth = Math.max(this.#depth, open.push(afterValue));
+        state = first;
+      }
+    }
+    this.at = until;
+    this.#state = state;
+    return "incomplete";
+  }
+
+  /** Goes to the start of the escape, number or literal that a character has broken off. */
+  #refuse(state: number, at: number): "invalid" {
+    const place = placeOf(state);
+    this.at = place === "escape" ? this.#text.lastIndexOf("\\", at - 1) : at;
+    while (place === "word" && isInWord(this.#text.charCodeAt(this.at - 1))) this.at--;
+    return "invalid";
+  }
+}
+
+/** Returns the length of the string that the first bytes of some UTF-8 encode. */
+function unitsIn(utf8: Uint8Array, sizeBytes: number): number {
+  let units = 0;
+  for (let at = 0; at < sizeBytes; at++) {
+    const byte = utf8[at]!;
+    if ((byte & 0xc0) !== 0x80) units += byte < 0xf0 ? 1 : 2;
+  }
+  return units;
+}
+
+/** Whether a character of a valid text is none of those that may precede a value. */
+function isInWord(code: number): boolean {
+  return code > SPACE && code !== COMMA && code !== COLON && code !== OPEN_BRACKET;
+}
+
+const SPACE = 0x20;
+const COMMA = 0x2c;
+const COLON = 0x3a;
+const OPEN_BRACKET = 0x5b;
