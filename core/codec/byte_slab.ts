@@ -1,9 +1,11 @@
 // An allocator for small byte arrays with similar lifetimes. A buffer for each would often be
 // larger than its content, and the garbage collector would visit every one.
 
+import { transientBytes } from "./transient_bytes.ts";
+
 const SLAB_BYTES = 65_536;
 
-/** Largest array in a slab. A larger one has a buffer of its own. */
+/** Largest array in a slab. A larger one has a buffer of its own, which its last user may free. */
 const PIECE_BYTES_MAX = 8_192;
 
 /** Allocates byte arrays from slabs. A slab stays in memory as long as any of its arrays. */
@@ -13,7 +15,7 @@ export class ByteSlab {
 
   /** Returns `sizeBytesMax` bytes, valid until the next call unless `keep` allocates them. */
   reserve(sizeBytesMax: number): Uint8Array {
-    if (sizeBytesMax > PIECE_BYTES_MAX) return new Uint8Array(sizeBytesMax);
+    if (sizeBytesMax > PIECE_BYTES_MAX) return transientBytes(sizeBytesMax);
     if (this.#used + sizeBytesMax > this.#slab.length) {
       this.#slab = new Uint8Array(SLAB_BYTES);
       this.#used = 0;

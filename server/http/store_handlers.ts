@@ -2,6 +2,7 @@
 // of a value, with 304, or with lines.
 
 import { invariant, LIMITS } from "@raftkv/core";
+import { freeBytes } from "@raftkv/core/internal";
 import type { KvRecord } from "@raftkv/core/kv";
 import { ApiError } from "@raftkv/core/api";
 import { failsIfMatch, isUnchanged } from "./entity_tags.ts";
@@ -31,7 +32,8 @@ import {
 import { acceptsType, reply, replyBytes, replyEmpty, type ReplyOptions } from "./response.ts";
 import { bodyInPieces, replyWhole, throwAsOverloaded, wholeRequest } from "./large_response.ts";
 import { type Pieces, piecesOfText, viewPin, WINDOW_BYTES } from "../flow/mod.ts";
-import { getParts } from "../json/kv_json.ts";
+import { getDocumentParts, getParts } from "../json/kv_json.ts";
+import { joinParts } from "../listener/joined_parts.ts";
 
 /** Executes an operation, and responds with its JSON. */
 export const operationHandler: RouteHandler = async (c, route) => {
@@ -150,6 +152,11 @@ function replyKey(
   if (typeof form === "object") return replyExecuted(c, { result: form, served });
   const { record, revision } = found;
   const options = { revision, served, etag: etagOf(record.modRevision) };
+  if (form === "document") {
+    const body = joinParts(getDocumentParts(record, revision));
+    freeBytes(record.value);
+    return replyBytes(c, body, { ...options, type: JSON_TYPE });
+  }
   return form === "bytes"
     ? replyBytes(c, record.value, { ...options, headers: rawHeaders(record) })
     : replyEmpty(c, { ...options, status: 304, headers: { "cache-control": "no-store" } });
@@ -162,7 +169,8 @@ interface KeyResult {
   readonly form: Form;
 }
 
-type Form = "unchanged" | "bytes" | ServiceResponse;
+/** A `document` is JSON around a long JSON value, which is copied as it is stored. */
+type Form = "unchanged" | "bytes" | "document" | ServiceResponse;
 
 /**
  * Chooses the form of a response, and writes its JSON. That is part of the read, which is paced: responses
@@ -175,7 +183,9 @@ function formOf(c: ApiContext, found: FoundKey): Form {
     throw new ApiError("precondition_failed", `Its revision is ${record.modRevision}.`);
   }
   if (isUnchanged(c, etag)) return "unchanged";
-  return acceptsType(c, "application/octet-stream") ? "bytes" : keyResponse(found);
+  if (acceptsType(c, "application/octet-stream")) return "bytes";
+  const isDocument = record.encoding === "json" && record.value.length > SHORT_BYTES_MAX;
+  return isDocument ? "document" : keyResponse(found);
 }
 
 /** Responds with a page of a range as JSON, or with the whole range as lines. */
@@ -193,6 +203,8 @@ export const rangeHandler: RouteHandler = async (c, route) => {
   return replyInPieces(c, piecesOfText(ndjsonOf(view)), { call, revision, served, type: LINES });
 };
 
+/** A shorter value takes less time as a part of one string with the head of its response. */
+const SHORT_BYTES_MAX = 2_048;
 const JSON_TYPE = "application/json";
 const LINES = "application/x-ndjson";
 const REPLAYED = { "idempotent-replayed": "true" };

@@ -1,6 +1,7 @@
 // The JSON of keys. It is written as text: a stored JSON value is copied without being parsed,
 // which keeps all its digits and takes half of the time.
 
+import { Buffer, isUtf8 } from "node:buffer";
 import { escapeBytes } from "@raftkv/core/codec";
 import { type Key, keyToBytes, type KvRecord } from "@raftkv/core/kv";
 import { STEP_WORK } from "../steps.ts";
@@ -14,6 +15,20 @@ export function getJson(record: KvRecord, revision: number): ChunkedText {
 /** A `GetAnswer` in short parts. */
 export function getParts(record: KvRecord, revision: number): Iterable<string> {
   return keyValueParts(record, `,"revision":${revision}`);
+}
+
+/**
+ * The bytes of a `GetAnswer` and a line feed, for a value that is JSON. The value is not decoded.
+ *
+ * @throws {TypeError} if it is damaged, so that it is no UTF-8
+ */
+export function getDocumentParts(record: KvRecord, revision: number): Uint8Array[] {
+  if (!isUtf8(record.value)) throw new TypeError("Cannot send a value: It is not UTF-8");
+  return [
+    Buffer.from(`{"key":${keyJson(record.key)},"value":`),
+    record.value,
+    Buffer.from(`,${historyFields(record)},"revision":${revision}}\n`),
+  ];
 }
 
 /** A page of a range, besides its records. */

@@ -1,9 +1,10 @@
 // Converts the values that clients send into the form in which the store keeps them.
 
-import { LIMITS } from "@raftkv/core";
-import { VALUE_DEPTH_MAX } from "@raftkv/core";
+import { Buffer } from "node:buffer";
+import { LIMITS, VALUE_DEPTH_MAX } from "@raftkv/core";
 import { ByteSlab } from "@raftkv/core/codec";
 import type { FailureCode } from "@raftkv/core/api";
+import { freeBytes } from "@raftkv/core/internal";
 import type { ValueEncoding } from "@raftkv/core/kv";
 import { ExactNumber, RawJson } from "./raw_json.ts";
 
@@ -75,8 +76,8 @@ function storedJsonOf(value: unknown, depthMax: number): Uint8Array | null {
   if (value instanceof ExactNumber) return encoder.encode(value.source);
   if (!(value instanceof RawJson)) return encoder.encode(JSON.stringify(value));
   if (value.depth > depthMax) return null;
-  const bytes = encoder.encode(value.source);
-  return WHITE_SPACE.test(value.source) ? withoutSpace(bytes) : bytes;
+  const bytes = utf8Of(value.source);
+  return value.isCompact ? bytes : withoutSpace(bytes);
 }
 
 /** Removes the white space between tokens, within the same bytes. */
@@ -100,19 +101,18 @@ function isSpace(byte: number): boolean {
 
 /** Encodes the text of a value that is kept only until its command is. */
 export function utf8Of(text: string): Uint8Array {
-  // A long value would keep all of its room, which is three times its size.
-  if (text.length > SHORT_UNITS_MAX) return encoder.encode(text);
-  const room = values.reserve(text.length * UTF8_BYTES_PER_UNIT_MAX);
-  const { written } = encoder.encodeInto(text, room);
-  return values.keep(room.subarray(0, written));
+  const room = values.reserve(text.length);
+  if (encoder.encodeInto(text, room).read === text.length) return values.keep(room);
+  // It is not ASCII.
+  freeBytes(room);
+  const bytes = values.keep(values.reserve(Buffer.byteLength(text)));
+  encoder.encodeInto(text, bytes);
+  return bytes;
 }
 
 const encoder = new TextEncoder();
 /** Memory for values until their commands are encoded. */
 const values = new ByteSlab();
-const SHORT_UNITS_MAX = 16_384;
-const UTF8_BYTES_PER_UNIT_MAX = 3;
-const WHITE_SPACE = /[\t\n\r ]/;
 const TAB = 0x09;
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;

@@ -1,9 +1,10 @@
 // A connection as the duplex stream that the packages for other protocols take.
 
-import { Buffer } from "node:buffer";
 import { Duplex } from "node:stream";
+import { freeBytes } from "@raftkv/core/internal";
 import { type Reservation, UNRESERVED_BYTES } from "../flow/mod.ts";
 import { type Connection, type ConnectionOptions, end, writeAll } from "./connection.ts";
+import { JOINED_BYTES_MAX, joinParts } from "./joined_parts.ts";
 import { ReadBuffer } from "./read_buffer.ts";
 import type { ByteStream } from "../host/host.ts";
 
@@ -66,8 +67,7 @@ export class ConnectionSocket extends Duplex implements Connection {
   #receive(): void {
     this.#stream.read(this.#buffer.space).then((sizeBytes) => {
       if (sizeBytes === null) return this.push(null);
-      // The readers keep parts of what they get.
-      const bytes = Buffer.from(this.#buffer.take(sizeBytes));
+      const bytes = this.#buffer.take(sizeBytes);
       if (!this.#countReceived(sizeBytes)) return this.push(bytes);
       return this.#options!.host.scheduler.pause().then(() => this.push(bytes));
     }).catch((error: Error) => this.destroy(error));
@@ -100,12 +100,17 @@ export class ConnectionSocket extends Duplex implements Connection {
     for (const part of parts) {
       if (part.length <= JOINED_BYTES_MAX) small.push(part);
       else {
-        if (small.length > 0) await writeAll(this.#stream, Buffer.concat(small));
+        if (small.length > 0) await this.#writeJoined(small);
         await writeAll(this.#stream, part);
         small = [];
       }
     }
-    if (small.length > 0) await writeAll(this.#stream, Buffer.concat(small));
+    if (small.length > 0) await this.#writeJoined(small);
+  }
+
+  #writeJoined(parts: readonly Uint8Array[]): Promise<void> {
+    const bytes = joinParts(parts);
+    return writeAll(this.#stream, bytes).then(() => freeBytes(bytes));
   }
 
   override _final(onDone: Done): void {
@@ -123,4 +128,3 @@ type Done = (error?: Error | null) => void;
 
 /** An unfinished message up to this size has no deadline. */
 const SMALL_BYTES = 16_384;
-const JOINED_BYTES_MAX = 65_536;

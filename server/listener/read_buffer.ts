@@ -1,21 +1,33 @@
 // The space into which a connection reads when nobody knows how much will come.
 
-/** Is small while its connection sends little, and large while reads fill it. */
-export class ReadBuffer {
-  /** The space for the next read. */
-  space: Uint8Array = new Uint8Array(SMALL_BYTES);
+import { ByteSlab } from "@raftkv/core/codec";
+import { freeBytes, transientBytes } from "@raftkv/core/internal";
 
-  /** Returns the bytes of a read, which are valid until the next one. */
+/** Is small while its connection sends little, and large after a read has filled it. */
+export class ReadBuffer {
+  readonly #small: Uint8Array = new Uint8Array(SMALL_BYTES);
+  #wasFilled = false;
+  /** The space for the next read. */
+  space: Uint8Array = this.#small;
+
+  /** Returns the bytes of a read, which belong to the caller. */
   take(sizeBytes: number): Uint8Array {
     const { space } = this;
-    if (sizeBytes === SMALL_BYTES && space.length === SMALL_BYTES) {
-      this.space = new Uint8Array(LARGE_BYTES);
-    } else if (sizeBytes <= SMALL_BYTES && space.length > SMALL_BYTES) {
-      this.space = new Uint8Array(SMALL_BYTES);
+    const bytes = received.copy(space.subarray(0, sizeBytes));
+    // The rest of a long message says nothing about the size of the next.
+    const isLittle = sizeBytes < SMALL_BYTES && !this.#wasFilled;
+    this.#wasFilled = sizeBytes === space.length;
+    if (space === this.#small) {
+      if (this.#wasFilled) this.space = transientBytes(LARGE_BYTES);
+    } else if (isLittle) {
+      this.space = this.#small;
+      freeBytes(space);
     }
-    return space.subarray(0, sizeBytes);
+    return bytes;
   }
 }
 
 const SMALL_BYTES = 4_096;
 const LARGE_BYTES = 65_536;
+
+const received = new ByteSlab();

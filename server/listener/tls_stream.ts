@@ -13,7 +13,8 @@
 import { nextTick } from "node:process";
 import { Duplex } from "node:stream";
 import { TLSSocket, type TLSSocketOptions } from "node:tls";
-import { ByteSlab, ByteWriter } from "@raftkv/core/codec";
+import { ByteWriter } from "@raftkv/core/codec";
+import { freeBytes } from "@raftkv/core/internal";
 import { end, writeAll } from "./connection.ts";
 import { ReadBuffer } from "./read_buffer.ts";
 import type { ByteStream } from "../host/host.ts";
@@ -41,6 +42,8 @@ export class TlsStream implements ByteStream {
   #wire: Duplex | null = null;
   readonly #buffer = new ReadBuffer();
   readonly #decrypted: Uint8Array[] = [];
+  /** The part of the first of them that was read. */
+  #readBytes = 0;
   #socket: TLSSocket | null = null;
   /** Null once the server has sent its first bytes. */
   #opening: Opening | null = null;
@@ -88,14 +91,17 @@ export class TlsStream implements ByteStream {
       if (this.#isEnded) return null;
       await this.#awaitMore();
     }
-    const bytes = this.#decrypted.shift()!;
-    if (bytes.length <= space.length) {
-      space.set(bytes);
-      return bytes.length;
+    let filled = 0;
+    while (filled < space.length && this.#decrypted.length > 0) {
+      const bytes = this.#decrypted[0]!;
+      const sizeBytes = Math.min(bytes.length - this.#readBytes, space.length - filled);
+      const end = this.#readBytes + sizeBytes;
+      space.set(sizeBytes === bytes.length ? bytes : bytes.subarray(this.#readBytes, end), filled);
+      filled += sizeBytes;
+      this.#readBytes = end < bytes.length ? end : 0;
+      if (end === bytes.length) freeChunk(this.#decrypted.shift()!);
     }
-    space.set(bytes.subarray(0, space.length));
-    this.#decrypted.unshift(bytes.subarray(space.length));
-    return space.length;
+    return filled;
   }
 
   write(bytes: Uint8Array): Promise<number> {
@@ -164,7 +170,10 @@ export class TlsStream implements ByteStream {
       write: (bytes, _encoding, onDone) => {
         if (isCurrent() && this.#failsLateReview(bytes)) refuse();
         if (!isCurrent() || this.#maybeWithdraw(bytes)) return onDone();
-        writeAll(this.#raw, bytes).then(() => onDone(), onDone);
+        writeAll(this.#raw, bytes).then(() => {
+          freeChunk(bytes);
+          onDone();
+        }, onDone);
       },
       final: (onDone) => void this.#raw.closeWrite().then(() => onDone(), onDone),
     });
@@ -231,9 +240,11 @@ export class TlsStream implements ByteStream {
       return this.#isSecure ? void this.#wire!.push(null) : this.close();
     }
     this.#isReceiving = false;
-    const bytes = records.copy(this.#buffer.take(sizeBytes));
+    const bytes = this.#buffer.take(sizeBytes);
     this.#remember(bytes);
     (this.#held ?? this.#wire!).push(bytes);
+    // The socket has copied the bytes that the wire does not hold for it.
+    if (this.#held === null && this.#wire!.readableLength === 0) freeBytes(bytes);
     // The bytes were no whole record, or one without data.
     if (this.#wake !== null) this.#receive();
   };
@@ -252,6 +263,14 @@ export class TlsStream implements ByteStream {
   }
 }
 
+/** Frees a large chunk for which the socket has allocated a buffer, as `freeBytes` does and for its reason. */
+function freeChunk(chunk: Uint8Array): void {
+  if (chunk.length < FREED_BYTES_MIN || chunk.length !== chunk.buffer.byteLength) return;
+  (chunk.buffer as ArrayBuffer).transfer(0);
+}
+
+const FREED_BYTES_MIN = 8_192;
+
 /** The first byte of TLS (RFC 8446, section 5.1). No method of HTTP begins with it. */
 export const HANDSHAKE_RECORD = 22;
 
@@ -262,6 +281,3 @@ const HANDSHAKE_FAILURE = Uint8Array.of(21, 3, 3, 0, 2, 2, 40);
 const HELLO_BYTES_MAX = 65_536;
 
 const CLOSED = new Error("The connection is closed");
-
-/** The memory of received records until they are decrypted. */
-const records = new ByteSlab();

@@ -5,7 +5,6 @@
 // ```
 
 import { ByteReader } from "../../codec/byte_reader.ts";
-import { ByteSlab } from "../../codec/byte_slab.ts";
 import { ByteWriter } from "../../codec/byte_writer.ts";
 
 /** The sender of a request. Each field has at most 255 ASCII characters. */
@@ -33,18 +32,24 @@ export const VOUCHED: Readonly<Record<"root" | "member" | "visitor", string>> = 
 };
 
 /** Puts a caller before an encoded command. */
-export function withCaller(
-  command: Uint8Array,
-  { credential, address, requestId }: Caller,
-): Uint8Array {
-  const sizeBytes = 32 + credential.length + address.length + requestId.length + command.length;
-  const writer = new ByteWriter(payloads.reserve(sizeBytes));
+export function withCaller(command: Uint8Array, caller: Caller): Uint8Array {
+  const writer = new ByteWriter(callerBytesMaxOf(caller) + command.length);
+  writeCaller(writer, caller);
+  writer.raw(command);
+  return writer.finish();
+}
+
+/** Writes the part of a payload that precedes its command. */
+export function writeCaller(writer: ByteWriter, { credential, address, requestId }: Caller): void {
   writer.u8(VERSION);
   writer.byteString(credential);
   writer.byteString(address);
   writer.byteString(requestId);
-  writer.raw(command);
-  return payloads.keep(writer.finish());
+}
+
+/** Returns the room that {@linkcode writeCaller} needs. */
+export function callerBytesMaxOf({ credential, address, requestId }: Caller): number {
+  return 16 + credential.length + address.length + requestId.length;
 }
 
 /**
@@ -67,4 +72,3 @@ export function splitCaller(
 export const FIELD_BYTES_MAX = 255;
 
 const VERSION = 2;
-const payloads = new ByteSlab();

@@ -7,8 +7,9 @@
 import { ByteReader } from "../../codec/byte_reader.ts";
 import { ByteSlab } from "../../codec/byte_slab.ts";
 import { ByteWriter } from "../../codec/byte_writer.ts";
+import { LIMITS } from "../../limits.ts";
 import type { AuthChange } from "../auth/auth_change.ts";
-import { splitCaller } from "../auth/caller.ts";
+import { type Caller, callerBytesMaxOf, splitCaller, writeCaller } from "../auth/caller.ts";
 import type { EtcdOperation } from "../etcd/txn.ts";
 import { atomicWriteBytes } from "./atomic_write.ts";
 import { type AuthCommand, type Command, requestKeyOf, type SetQuotasCommand } from "./command.ts";
@@ -18,7 +19,8 @@ import type { Operation } from "./operation.ts";
 import { readRequestKey, writeRequestKey } from "./request_key.ts";
 
 const VERSION = 1;
-const HEADER_BYTES = 24;
+/** The room for all but the operations. With too little, the writer would copy a large value again. */
+const HEADER_BYTES = 64 + LIMITS.idempotencyKeyBytesMax;
 const OPERATION_HEADER_BYTES = 16;
 
 /** Memory for encoded commands. Neighbours in the log are freed together. */
@@ -26,8 +28,15 @@ const payloads = new ByteSlab();
 
 /** Encodes a command. It checks no limits; {@linkcode decodeCommand} does. */
 export function encodeCommand(command: Command): Uint8Array {
+  return encodeRequest(command, null);
+}
+
+/** Encodes a command after its caller, if the payload is to name one. */
+export function encodeRequest(command: Command, caller: Caller | null): Uint8Array {
   const row = rowOf(command);
-  const writer = new ByteWriter(payloads.reserve(sizeBytesExpected(command)));
+  const callerBytes = caller === null ? 0 : callerBytesMaxOf(caller);
+  const writer = new ByteWriter(payloads.reserve(callerBytes + sizeBytesExpected(command)));
+  if (caller !== null) writeCaller(writer, caller);
   writer.u8(VERSION);
   writer.u8(row.tag);
   writeRequestKey(writer, requestKeyOf(command));
@@ -70,7 +79,9 @@ function sizeBytesExpected(command: Command): number {
   let size = HEADER_BYTES;
   if (command.kind === "atomic_write") return size + atomicWriteBytes(command);
   if (command.kind !== "commit" && command.kind !== "etcd_txn") return size;
-  for (const { start } of command.compares ?? []) size += OPERATION_HEADER_BYTES + start.length;
+  for (const { start, end } of command.compares ?? []) {
+    size += OPERATION_HEADER_BYTES + start.length + (end?.length ?? 0);
+  }
   return size + branchBytesExpected(command.operations) + branchBytesExpected(command.otherwise);
 }
 

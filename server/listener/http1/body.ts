@@ -1,6 +1,7 @@
 // Collects the body of an HTTP/1.1 request that does not arrive with its head (RFC 9112, sections 6 and 7).
 
 import { ApiError } from "@raftkv/core/api";
+import { freeBytes, transientBytes } from "@raftkv/core/internal";
 import { malformed, parseHeaders } from "./headers.ts";
 import type { Http1Input } from "./input.ts";
 
@@ -9,7 +10,7 @@ export class Http1Body {
   readonly #isChunked: boolean;
   readonly #sizeBytesMax: number;
   #next: "chunk size" | "data" | "data end" | "trailers";
-  #bytes = new Uint8Array(FIRST_BYTES);
+  #bytes: Uint8Array = NO_BYTES;
   #sizeBytes = 0;
   /** Bytes until the end of the body or chunk. */
   #left = 0;
@@ -32,7 +33,7 @@ export class Http1Body {
   }
 
   /**
-   * Takes what has arrived, and returns the body once it is complete, else null.
+   * Takes what has arrived, and returns the body once it is complete, else null. The caller may free it.
    *
    * @throws {ApiError} if the body exceeds the limit or is not in chunks as announced
    */
@@ -76,8 +77,10 @@ export class Http1Body {
   #append(bytes: Uint8Array): void {
     const sizeBytes = this.#sizeBytes + bytes.length;
     if (sizeBytes > this.#bytes.length) {
-      const larger = new Uint8Array(Math.max(sizeBytes, 2 * this.#bytes.length));
+      const announcedBytes = this.#isChunked ? Infinity : this.#sizeBytes + this.#left;
+      const larger = transientBytes(Math.min(announcedBytes, 2 * sizeBytes));
       larger.set(this.#bytes.subarray(0, this.#sizeBytes));
+      freeBytes(this.#bytes);
       this.#bytes = larger;
     }
     this.#bytes.set(bytes, this.#sizeBytes);
@@ -89,6 +92,6 @@ export class Http1Body {
 /** A size and its extensions (RFC 9112, section 7.1.1), which mean nothing to this node. */
 const CHUNK_SIZE = /^([\da-f]+)([ \t]*;[\t\x20-\x7e\x80-\xff]*)?\r\n$/i;
 
-const FIRST_BYTES = 16_384;
+const NO_BYTES = new Uint8Array();
 /** Most bytes of the extensions of all chunks, and of the trailers. */
 const TEXT_BYTES_MAX = 16_384;

@@ -32,6 +32,8 @@ export class Http1Parser {
   /** The part of the body that has arrived, if it did not arrive with the head. */
   #body: Http1Body | null = null;
   #expectsContinue = false;
+  /** Follows the size of the last body, since the next is mostly like it. */
+  #bufferBytes = BUFFER_BYTES;
   /** The headers of the last request as text, since most clients repeat them; null before the first. */
   #lines: string | null = null;
   #fields = parseHeaders("");
@@ -61,7 +63,7 @@ export class Http1Parser {
 
   /** Returns space for the next bytes of the connection. It overwrites the bodies of earlier requests. */
   space(): Uint8Array {
-    return this.#input.space(this.#body === null ? BUFFER_BYTES : BODY_BUFFER_BYTES);
+    return this.#input.space(this.#bufferBytes);
   }
 
   /** Takes note of how many bytes were written into the space. */
@@ -120,6 +122,7 @@ export class Http1Parser {
   #takeBody(): Uint8Array | null {
     if (this.#body === null) {
       const { bodyBytes } = this.#fields;
+      this.#bufferBytes = bufferBytesFor(bodyBytes ?? Infinity);
       if (bodyBytes === 0) return NO_BYTES;
       const sizeBytesMax = bodyBytesMaxOf(this.#head!.path);
       if (bodyBytes !== null) {
@@ -221,5 +224,11 @@ const HTTP2_PREFACE = "PRI * HTTP/2.0\r\n\r\n";
 
 /** Holds most requests whole. */
 const BUFFER_BYTES = 4_096;
-/** The size of the buffer while a large body arrives. */
+/** Holds a record of TLS. */
+const RECORD_BUFFER_BYTES = 16_384;
 const BODY_BUFFER_BYTES = 65_536;
+
+function bufferBytesFor(bodyBytes: number): number {
+  if (bodyBytes <= BUFFER_BYTES / 2) return BUFFER_BYTES;
+  return bodyBytes <= RECORD_BUFFER_BYTES ? RECORD_BUFFER_BYTES : BODY_BUFFER_BYTES;
+}

@@ -2,6 +2,8 @@
 
 import { Buffer } from "node:buffer";
 import { STATUS_TEXT, type StatusCode } from "@std/http/status";
+import { freeBytes } from "@raftkv/core/internal";
+import { JOINED_BYTES_MAX, joinParts, sizeBytesOf } from "../joined_parts.ts";
 import type { HttpResponse } from "../message.ts";
 
 /** Properties of a response that its request and its connection decide. */
@@ -23,11 +25,12 @@ export class ResponseWriter {
   #parts: Uint8Array[] = [];
   /** Holds the first response of each write, if that is small. */
   #buffer: Uint8Array | undefined;
+  /** The bodies and joined parts that are freed once they are written. */
+  readonly #owned: Uint8Array[] = [];
 
   /** Whether it holds so much that further responses are not worth waiting for. */
   get isFull(): boolean {
-    return this.#parts.reduce((sum, { length }) => sum + length, this.#text.length) >
-      JOINED_BYTES_MAX;
+    return sizeBytesOf(this.#parts) + this.#text.length > FULL_BYTES;
   }
 
   /** Adds status line, headers and body; a stream's body is to follow. */
@@ -40,7 +43,7 @@ export class ResponseWriter {
     else if (!takesChunks) head += "connection: keep-alive\r\n";
     if (typeof body === "string" && !isHead && this.#maybeAddAscii(head, body)) return;
     // A long text would be copied once to learn its length, and once more to join the head.
-    if (typeof body === "string" && body.length > JOINED_BYTES_MAX) body = encoder.encode(body);
+    if (typeof body === "string" && body.length > FULL_BYTES) body = encoder.encode(body);
     if (body instanceof ReadableStream) {
       if (takesChunks) head += "transfer-encoding: chunked\r\n";
       this.#text += `${head}\r\n`;
@@ -54,7 +57,9 @@ export class ResponseWriter {
         ? ""
         : `content-length: ${body?.length ?? 0}\r\n`;
       this.#text += `${head}${length}\r\n`;
-      if (body !== null && !isHead) this.addBytes(body);
+      if (body === null || isHead) return;
+      this.addBytes(body);
+      this.#owned.push(body);
     }
   }
 
@@ -85,9 +90,16 @@ export class ResponseWriter {
     this.#flushText();
     const parts = this.#parts;
     this.#parts = [];
-    if (parts.length <= 1) return parts;
-    const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
-    return sizeBytes <= JOINED_BYTES_MAX ? [Buffer.concat(parts)] : parts;
+    if (parts.length <= 1 || sizeBytesOf(parts) > JOINED_BYTES_MAX) return parts;
+    const joined = joinParts(parts);
+    this.release();
+    this.#owned.push(joined);
+    return [joined];
+  }
+
+  /** Frees the bytes of the last `take`; to be called when they are written. */
+  release(): void {
+    while (this.#owned.length > 0) freeBytes(this.#owned.pop()!);
   }
 
   #flushText(): void {
@@ -166,6 +178,6 @@ export const LAST_CHUNK: Uint8Array = Buffer.from("0\r\n\r\n");
 
 const encoder = new TextEncoder();
 const BUFFER_BYTES = 2_048;
-const JOINED_BYTES_MAX = 65_536;
+const FULL_BYTES = 65_536;
 const LINE_END = Buffer.from("\r\n");
 const NOT_IN_A_VALUE = /[^\t\x20-\x7e\x80-\xff]/;

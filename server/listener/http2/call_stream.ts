@@ -1,5 +1,6 @@
 // One call of gRPC on an HTTP/2 connection.
 
+import { freeBytes } from "@raftkv/core/internal";
 import { SMALL_REQUEST_BYTES, UNRESERVED_BYTES } from "../../flow/mod.ts";
 import { heldBytesMaxOf } from "../connection.ts";
 import { GrpcError, type GrpcStream, PREFIX_BYTES, refuseCall, STATUS } from "../grpc.ts";
@@ -181,6 +182,7 @@ export class CallStream extends Http2Stream implements GrpcStream {
     const sizeBytes = this.#unreadBytes + Math.max(moreBytes, this.#unreadBytes);
     const grown = requestSlab.keep(requestSlab.reserve(sizeBytes));
     if (this.#unreadBytes > 0) grown.set(this.#bytes.subarray(this.#start, this.#end));
+    if (this.#start === 0) freeBytes(this.#bytes);
     this.#bytes = grown;
     this.#end -= this.#start;
     this.#start = 0;

@@ -33,6 +33,9 @@ export const ERROR = {
   enhanceYourCalm: 11,
 } as const;
 
+/** The size of a frame without its payload. */
+export const HEAD_BYTES = 9;
+
 /** Most bytes of a frame's payload, in both directions. */
 export const PAYLOAD_BYTES_MAX = 16_384;
 
@@ -191,5 +194,4 @@ function hasItsSize({ type, flags, sizeBytes }: Frame): boolean {
   }
 }
 
-const HEAD_BYTES = 9;
 const PREFACE_END = Buffer.from("SM\r\n\r\n");

@@ -2,9 +2,11 @@
 
 import type { Scheduler } from "../../scheduler.ts";
 import { ByteWriter } from "@raftkv/core/codec";
+import { freeBytes } from "@raftkv/core/internal";
+import { SMALL_BYTES, withRoom } from "../joined_parts.ts";
 import { type CoarseClock, end, writeAll } from "../connection.ts";
 import { HpackEncoder } from "./hpack.ts";
-import { FLAG, FRAME, type Frame, PAYLOAD_BYTES_MAX } from "./frames.ts";
+import { FLAG, FRAME, type Frame, HEAD_BYTES, PAYLOAD_BYTES_MAX } from "./frames.ts";
 import type { ByteStream } from "../../host/host.ts";
 
 type FrameHead = Pick<Frame, "type" | "flags" | "streamId">;
@@ -21,8 +23,8 @@ export class Http2Output {
   readonly #socket: ByteStream;
   readonly #clock: CoarseClock;
   readonly #onWritten: () => void;
-  #filling = new ByteWriter(KEPT_BYTES);
-  #spare = new ByteWriter(KEPT_BYTES);
+  #filling = new ByteWriter(FIRST_BYTES);
+  #spare = new ByteWriter(FIRST_BYTES);
   /** The callbacks of the next ping, and of those that are on their way, oldest first. */
   #unpinged: (() => void)[] = [];
   readonly #pinged: (readonly (() => void)[])[] = [];
@@ -55,7 +57,7 @@ export class Http2Output {
 
   /** Sends a frame. */
   frame({ type, flags, streamId }: FrameHead, payload: Uint8Array): void {
-    const writer = this.#filling;
+    const writer = this.#filling = withRoom(this.#filling, HEAD_BYTES + payload.length);
     writeU32(writer, payload.length << 8 | type);
     writer.u8(flags);
     writeU32(writer, streamId);
@@ -117,9 +119,10 @@ export class Http2Output {
       const leaving = this.#filling;
       this.#filling = this.#spare;
       this.writingSinceMs = this.#clock.nowMs;
-      await writeAll(this.#socket, leaving.peek(0)).catch(() => end(this.#socket));
+      const bytes = leaving.peek(0);
+      await writeAll(this.#socket, bytes).then(() => freeBytes(bytes), () => end(this.#socket));
       this.writingSinceMs = Infinity;
-      this.#spare = leaving.sizeBytes > KEPT_BYTES ? new ByteWriter(KEPT_BYTES) : leaving;
+      this.#spare = leaving.sizeBytes > SMALL_BYTES ? new ByteWriter(FIRST_BYTES) : leaving;
       this.#spare.clear();
       this.#onWritten();
       const scheduler = this.#gathering;
@@ -136,6 +139,6 @@ function writeU32(writer: ByteWriter, value: number): void {
   for (let shift = 24; shift >= 0; shift -= 8) writer.u8(value >>> shift & 255);
 }
 
-/** The size of each of the two buffers of an idle connection. */
-const KEPT_BYTES = 16_384;
+/** The first size of each of the two buffers. A connection keeps them while they are small. */
+const FIRST_BYTES = 1_024;
 const scratch = new ByteWriter(1_024);

@@ -3,6 +3,8 @@
 import { Buffer } from "node:buffer";
 import { ApiError } from "@raftkv/core/api";
 import { ByteWriter } from "@raftkv/core/codec";
+import { freeBytes } from "@raftkv/core/internal";
+import { withRoom } from "../joined_parts.ts";
 import { bodyBytesMaxOf, cancelBody, type HttpRequest, type HttpResponse } from "../message.ts";
 import { targetFailure, targetOf } from "../request_target.ts";
 import { type Reservation, UNRESERVED_BYTES } from "../../flow/mod.ts";
@@ -64,6 +66,7 @@ export class RequestStream extends Http2Stream {
       return this.reset(ERROR.refusedStream);
     }
     this.#body ??= new ByteWriter(requestSlab.keep(requestSlab.reserve(payload.length)));
+    this.#body = withRoom(this.#body, payload.length);
     this.#body.raw(payload);
     this.holdRequest(this.#head.sizeBytes + bodyBytes);
   }
@@ -117,6 +120,7 @@ export class RequestStream extends Http2Stream {
       } else {
         const blocked = this.sendBody(body, true);
         if (blocked !== null) await blocked;
+        if (this.#response === "ended") freeBytes(body);
       }
     } catch {
       this.reset(ERROR.internal);

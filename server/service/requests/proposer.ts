@@ -2,15 +2,13 @@
 // of its caller, and waits in the queue if it is costly.
 
 import { invariant } from "@raftkv/core";
-import { appliedVersionOf, writeCostOf } from "@raftkv/core/internal";
+import { appliedVersionOf, encodeRequest, writeCostOf } from "@raftkv/core/internal";
 import {
   ANONYMOUS,
   type Command,
   type CommandResult,
-  encodeCommand,
   type KvStateMachine,
   requiredStateVersion,
-  withCaller,
 } from "@raftkv/core/kv";
 import type { Guard } from "../../auth/guard.ts";
 import type { Host } from "../../host/host.ts";
@@ -65,10 +63,8 @@ export class Proposer {
   ): void {
     const { host: { clock }, machine, monitor, guard, queue, requests } = this.#options;
     const { resolve, reject } = callbacks;
-    const encoded = encodeCommand(command);
-    const payload = namesCaller
-      ? withCaller(encoded, guard.vouchFor(options.caller ?? ANONYMOUS))
-      : encoded;
+    const caller = namesCaller ? guard.vouchFor(options.caller ?? ANONYMOUS) : null;
+    const payload = encodeRequest(command, caller);
     const explains = options.explain === true;
     const startMs = explains ? clock.nowMs() : 0;
     const request: ReplicaRequest<CommandResult> = {

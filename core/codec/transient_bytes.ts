@@ -1,0 +1,19 @@
+// Large byte arrays whose last user frees them. V8 collects the whole heap after each 64 MB of new
+// buffers, which costs more than all that is done with them. A freed buffer does not count, and the
+// allocator hands its memory out again while it is still in the processor's cache.
+//
+// Freeing detaches the buffer. A view that is used too late is empty, and throws when it is copied. It
+// never shows the bytes of another request, as that of a reused buffer would.
+
+/** The buffer of one array. No slab, no block of the store and no buffer of a program is one. */
+class TransientBuffer extends ArrayBuffer {}
+
+/** Returns zeros that {@linkcode freeBytes} can free. Otherwise the garbage collector does. */
+export function transientBytes(sizeBytes: number): Uint8Array {
+  return new Uint8Array(new TransientBuffer(sizeBytes));
+}
+
+/** Frees the whole array of {@linkcode transientBytes} that `bytes` is a view of. It leaves any other alone. */
+export function freeBytes({ buffer }: Uint8Array): void {
+  if (buffer instanceof TransientBuffer && !buffer.detached) buffer.transfer(0);
+}

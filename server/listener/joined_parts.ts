@@ -1,0 +1,40 @@
+// Joins the parts of a body or a write in memory that can be freed.
+
+import { ByteSlab, ByteWriter } from "@raftkv/core/codec";
+import { freeBytes, transientBytes } from "@raftkv/core/internal";
+
+/** Most bytes that are copied to save a write, which costs about as much. */
+export const JOINED_BYTES_MAX = 262_144;
+
+/** Returns the size of all parts. */
+export function sizeBytesOf(parts: readonly Uint8Array[]): number {
+  return parts.reduce((sum, { length }) => sum + length, 0);
+}
+
+/** Returns a copy of all parts, which the caller may free. */
+export function joinParts(parts: readonly Uint8Array[]): Uint8Array {
+  const whole = joined.keep(joined.reserve(sizeBytesOf(parts)));
+  let at = 0;
+  for (const part of parts) {
+    whole.set(part, at);
+    at += part.length;
+  }
+  return whole;
+}
+
+const joined = new ByteSlab();
+
+/** Returns a writer with the same bytes, and room for more. It frees the memory of one that it replaces. */
+export function withRoom(writer: ByteWriter, moreBytes: number): ByteWriter {
+  const sizeBytes = writer.sizeBytes + moreBytes;
+  if (sizeBytes <= SMALL_BYTES) return writer;
+  const written = writer.peek(0);
+  if (sizeBytes <= written.buffer.byteLength) return writer;
+  const larger = new ByteWriter(transientBytes(2 * sizeBytes));
+  larger.raw(written);
+  freeBytes(written);
+  return larger;
+}
+
+/** Up to this size, a writer grows by itself, in memory that is never freed under it. */
+export const SMALL_BYTES = 16_384;
