@@ -3,6 +3,9 @@
 // Run it with `deno bench bench/checksum_bench.ts`.
 
 import { crc32 } from "node:zlib";
+import { exitIfHelpIsWanted } from "./help.ts";
+
+exitIfHelpIsWanted(import.meta);
 
 const POLYNOMIAL = 0x82f6_3b78;
 const TABLES = Array.from({ length: 8 }, () => new Uint32Array(256));

@@ -1,10 +1,12 @@
-// RaftKV, etcd and Redis side by side, on this machine, in one run: `deno task bench`.
+// RaftKV, its last release, etcd and Redis side by side, on this machine, in one run: `deno task bench`.
 
 import { parseArgs } from "@std/cli/parse-args";
 import { run } from "../tools/harness/run.ts";
 import { Site } from "../tools/harness/site.ts";
+import { TemporaryDirectory } from "../tools/harness/temporary_directory.ts";
+import { applicationRows } from "./compare/applications.ts";
+import { buildCommit, hasCommit, LAST_RELEASE } from "./compare/baseline.ts";
 import { largeStoreRows } from "./compare/bulk.ts";
-import { chartOf } from "./compare/chart.ts";
 import { commandRows } from "./compare/commands.ts";
 import { CLIENT_WORKS, etcdApiRows, kubernetesWorks } from "./compare/etcd_api.ts";
 import { idleRows } from "./compare/idle.ts";
@@ -13,20 +15,25 @@ import { startRaftKv } from "./compare/raftkv_system.ts";
 import { startRedis } from "./compare/redis_system.ts";
 import { DEPLOYED, KUBERNETES, PLAIN, type Setup, SETUPS } from "./compare/setup.ts";
 import { clusterRows, type Field, memoryRows, type Scale } from "./compare/suite.ts";
-import { type Row, tableOf } from "./compare/table.ts";
+import { type Row, standingTo, tableOf } from "./compare/table.ts";
 import { readFlags, usageError } from "../tools/usage_error.ts";
 import { parseInteger } from "../tools/whole_number.ts";
 
-const HELP = `RaftKV, etcd and Redis side by side: three processes each, on this machine, in one run
+const HELP =
+  `RaftKV, an earlier commit, etcd and Redis side by side: three processes each, in one run
 
-Usage: deno task bench compare [--short] [--alone] [--setup NAME] [--outages | --stores]
-                               [--rounds N] [--seconds N] [--kills N] [--memory N] [--keys N]
-                               [--out DIR]
+Usage: deno task bench compare [--check | --short] [--baseline COMMIT] [--alone] [--setup NAME]
+                               [--outages | --stores] [--rounds N] [--seconds N] [--kills N]
+                               [--memory N] [--keys N] [--out DIR]
 
+  --check       whether the working tree is slower than the baseline, in five minutes: the table
+                of applications, without etcd. It exits with 1 if a row is behind
   --short       one round of a second, two kills, no large store: to see that it works
-  --alone       leave etcd and Redis out
-  --setup NAME  only one table: deployed (TLS and tokens), plain, distant (deployed, and 1 ms
-                from node to node), idle, memory, large, commands, etcd (its API) or kubernetes
+  --baseline C  the commit to compare with (${LAST_RELEASE}, the last release)
+  --alone       leave etcd and Redis out, and the baseline unless it is given
+  --setup NAME  only one table: applications, deployed (TLS and tokens), plain, distant (deployed,
+                and 1 ms from node to node), idle, memory, large, commands, etcd (its API) or
+                kubernetes
   --outages     nothing but leaders that are killed, fall silent or hand over
   --stores      nothing but the memory under writes and the large store, which are deployed
   --rounds N    rounds of each load, the systems in turn, after one to warm up (5)
@@ -34,9 +41,9 @@ Usage: deno task bench compare [--short] [--alone] [--setup NAME] [--outages | -
   --kills N     leaders to end in each way (7)
   --memory N    seconds of writes, in whose second half memory counts, 0 for none (180)
   --keys N      keys of the large store, 0 for none (1000000)
-  --out DIR     where result.json and result.svg are written (not written if not given)
+  --out DIR     where result.json is written (not written if not given)
 
-It needs h2load, and leaves out a system that is not installed:
+Most tables need h2load. It leaves out a system that is not installed:
 apt-get install nghttp2-client etcd-server redis-server`;
 
 const TASK = "bench compare";
@@ -50,6 +57,7 @@ const FULL: Scale = {
   imported: 50_000,
   keys: 1_000_000,
 };
+const CHECK: Scale = { ...FULL, seconds: 1 };
 const SHORT: Scale = {
   rounds: 1,
   seconds: 1,
@@ -64,8 +72,8 @@ const SHORT: Scale = {
 const KEYS_WITHIN_QUOTA = 1_000_000;
 
 const flags = parseArgs(Deno.args, {
-  boolean: ["short", "alone", "outages", "stores", "help"],
-  string: ["setup", "rounds", "seconds", "kills", "memory", "keys", "out"],
+  boolean: ["check", "short", "alone", "outages", "stores", "help"],
+  string: ["baseline", "setup", "rounds", "seconds", "kills", "memory", "keys", "out"],
   unknown: (flag) => usageError(TASK, `Cannot take ${flag}`),
 });
 
@@ -85,7 +93,13 @@ const OUTAGES = SETUPS.map((setup): Question => ({
   rows: (field) => clusterRows(field, ["outages"]),
 }));
 
+const APPLICATIONS: Question = {
+  setup: { ...DEPLOYED, name: "applications", title: "What applications store" },
+  rows: (field, site) => applicationRows(field, { tls: { ca: site.read("ca.crt") } }),
+};
+
 const QUESTIONS: readonly Question[] = [
+  APPLICATIONS,
   ...SETUPS.map((setup): Question => ({
     setup,
     rows: (field) =>
@@ -114,20 +128,18 @@ interface Table {
 }
 
 async function bench(): Promise<number> {
-  const scale = readFlags(TASK, () => scaleOf(flags.short ? SHORT : FULL));
+  const scale = readFlags(TASK, () => scaleOf(flags.short ? SHORT : flags.check ? CHECK : FULL));
+  const only = flags.setup ?? (flags.check ? APPLICATIONS.setup.name : undefined);
   const questions = (flags.outages ? OUTAGES : flags.stores ? STORES : QUESTIONS)
-    .filter(({ setup: { name } }) => name === (flags.setup ?? name));
-  if (questions.length === 0) usageError(TASK, `Cannot find the setup ${flags.setup}`);
-  if (await versionOf("h2load") === null) {
+    .filter(({ setup: { name } }) => name === (only ?? name));
+  if (questions.length === 0) usageError(TASK, `Cannot find the setup ${only}`);
+  if (only !== APPLICATIONS.setup.name && await versionOf("h2load") === null) {
     console.error("Cannot run the bench: h2load is not installed (apt-get install nghttp2-client)");
     return 1;
   }
-  const versions: Record<string, string> = {};
-  for (const [name, program] of flags.alone ? [] : [["etcd", ETCD], ["redis", "redis-server"]]) {
-    const version = await versionOf(program!);
-    if (version === null) console.error(`Without ${name}: ${program} is not installed`);
-    else versions[name!] = version;
-  }
+  const versions = await otherSystems();
+  using directory = new TemporaryDirectory();
+  const baseline = versions.baseline && await buildCommit(versions.baseline, directory.path);
   const onStep = (what: string) =>
     console.error(`${new Date().toISOString().slice(11, 19)} ${what}`);
   const quota = scale.keys > KEYS_WITHIN_QUOTA ? [`--quota-bytes=${scale.keys * 512}`] : [];
@@ -136,7 +148,8 @@ async function bench(): Promise<number> {
   let exitCode = 0;
   for (const { setup, rows: rowsOf } of questions) {
     const starts = [
-      () => startRaftKv({ ...setup, site }, quota),
+      () => startRaftKv({ ...setup, site }, { flags: quota }),
+      ...baseline ? [() => startRaftKv({ ...setup, site }, { flags: quota, baseline })] : [],
       ..."etcd" in versions ? [() => startEtcd({ ...setup, site })] : [],
       ..."redis" in versions && setup === PLAIN ? [startRedis] : [],
     ];
@@ -155,7 +168,31 @@ async function bench(): Promise<number> {
     if (rows.length > 0) console.log(`\n${setup.title}\n\n${tableOf(rows)}`);
   }
   if (flags.out !== undefined) await write(flags.out, { tables, versions, scale });
-  return exitCode;
+  const behind = tables.flatMap(({ rows }) => rows).filter((row) =>
+    standingTo("Baseline", row) === "behind"
+  );
+  if (baseline) console.log(`\nRows behind ${versions.baseline}: ${behind.length}`);
+  for (const { work } of behind) console.log(`  ${work}`);
+  return flags.check && behind.length > 0 ? 1 : exitCode;
+}
+
+/** Returns the version of each further system that is wanted and there. */
+async function otherSystems(): Promise<Record<string, string>> {
+  const versions: Record<string, string> = {};
+  const commit = flags.baseline ?? LAST_RELEASE;
+  const isRequired = flags.check || flags.baseline !== undefined;
+  if (isRequired || !flags.alone) {
+    if (await hasCommit(commit)) versions.baseline = commit;
+    else if (isRequired) usageError(TASK, `Cannot find the commit ${commit} in the Git history`);
+    else console.error(`Without a baseline: the Git history lacks ${commit}`);
+  }
+  if (flags.alone || flags.check) return versions;
+  for (const [name, program] of [["etcd", ETCD], ["redis", "redis-server"]] as const) {
+    const version = await versionOf(program);
+    if (version === null) console.error(`Without ${name}: ${program} is not installed`);
+    else versions[name] = version;
+  }
+  return versions;
 }
 
 /** Returns the version that a program reports, or null if it is not installed. */
@@ -201,9 +238,5 @@ async function write(
   await Deno.writeTextFile(
     `${directory}/result.json`,
     JSON.stringify({ about, tables }, null, 2) + "\n",
-  );
-  await Deno.writeTextFile(
-    `${directory}/result.svg`,
-    chartOf(tables[0]?.rows ?? [], "RaftKV by etcd; 1/s: more is better; ms, s, MiB: less is"),
   );
 }

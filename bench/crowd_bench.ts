@@ -7,6 +7,9 @@ import { Cluster } from "../tools/harness/cluster.ts";
 import { rawConnect, writeAll } from "../tools/harness/raw_http.ts";
 import type { ServedNode } from "../tools/harness/served_node.ts";
 import { closedLoop } from "./compare/wrk.ts";
+import { exitIfHelpIsWanted } from "./help.ts";
+
+exitIfHelpIsWanted(import.meta);
 
 const CLIENTS = 5_000;
 /** Each greedy client has megabytes in the kernel's buffers. */

@@ -8,6 +8,9 @@ import { until } from "../tools/harness/until.ts";
 import { TemporaryDirectory } from "../tools/harness/temporary_directory.ts";
 import { spreadOf } from "./compare/statistics.ts";
 import { startProxy } from "../tools/harness/proxy_process.ts";
+import { exitIfHelpIsWanted } from "./help.ts";
+
+exitIfHelpIsWanted(import.meta);
 
 const ROUNDS = Number(Deno.args[0] ?? 5);
 const ROUND_MS = 1_000;

@@ -11,6 +11,9 @@ import { startProxy } from "../tools/harness/proxy_process.ts";
 import { Cluster } from "../tools/harness/cluster.ts";
 import type { ServedNode } from "../tools/harness/served_node.ts";
 import { until } from "../tools/harness/until.ts";
+import { exitIfHelpIsWanted } from "./help.ts";
+
+exitIfHelpIsWanted(import.meta);
 
 const WRITES_AFTER_KILL = 20;
 /** The time of writes before a kill, in which a restarted node connects to all others. */

@@ -2,6 +2,9 @@
 
 import { buildSources, follow } from "../tools/harness/install/trial.ts";
 import { WAYS } from "../tools/harness/install/ways.ts";
+import { exitIfHelpIsWanted } from "./help.ts";
+
+exitIfHelpIsWanted(import.meta);
 
 await using sources = await buildSources();
 console.log("| Way | Size | First response |\n| --- | --: | --: |");

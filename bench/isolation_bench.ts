@@ -21,6 +21,9 @@ import { sendFor } from "./isolation/senders.ts";
 import { Store } from "./isolation/store.ts";
 import { peakBytesOf } from "./peak_memory.ts";
 import { Writer } from "./isolation/writer.ts";
+import { exitIfHelpIsWanted } from "./help.ts";
+
+exitIfHelpIsWanted(import.meta);
 
 const WAIT_MS_MAX = 100;
 const TURN_MS_MAX = 50;

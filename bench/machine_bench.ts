@@ -8,6 +8,9 @@
 
 import process from "node:process";
 import { defineStateMachine } from "@raftkv/embed";
+import { exitIfHelpIsWanted } from "./help.ts";
+
+exitIfHelpIsWanted(import.meta);
 
 const ROUNDS = 9;
 

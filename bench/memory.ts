@@ -8,6 +8,9 @@ import { allowanceWithin, residentBytesMaxOf } from "@raftkv/server/memory";
 import { Cluster } from "../tools/harness/cluster.ts";
 import { burst, overHttp1, overHttp2, overWebSocket } from "./memory_burst.ts";
 import { peakBytesOf } from "./peak_memory.ts";
+import { exitIfHelpIsWanted } from "./help.ts";
+
+exitIfHelpIsWanted(import.meta);
 
 const MIB = 2 ** 20;
 const QUOTA = ["--quota-bytes", `${128 * MIB}`];

@@ -5,6 +5,9 @@ import { type DenoKv, openKv } from "@raftkv/denokv";
 import { Cluster } from "../tools/harness/cluster.ts";
 import { TemporaryDirectory } from "../tools/harness/temporary_directory.ts";
 import { spreadOf } from "./compare/statistics.ts";
+import { exitIfHelpIsWanted } from "./help.ts";
+
+exitIfHelpIsWanted(import.meta);
 
 const ROUNDS = Number(Deno.args[0] ?? 5);
 const MESSAGES = 3_000;

@@ -4,6 +4,10 @@
 // Run it with `deno bench --allow-read --allow-write bench/segment_bench.ts`. It works in the
 // directory for temporary files; `TMPDIR` names another disk.
 
+import { exitIfHelpIsWanted } from "./help.ts";
+
+exitIfHelpIsWanted(import.meta);
+
 const FILE_BYTES = 67_108_864;
 const LOGS = [1, 2, 3];
 

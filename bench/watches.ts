@@ -13,6 +13,9 @@ import { callOf } from "./compare/grpc.ts";
 import { startRaftKv } from "./compare/raftkv_system.ts";
 import { PLAIN } from "./compare/setup.ts";
 import type { SystemNode } from "./compare/system.ts";
+import { exitIfHelpIsWanted } from "./help.ts";
+
+exitIfHelpIsWanted(import.meta);
 
 const WATCHES = 100_000;
 const PUTS = 10_000;

@@ -17,10 +17,10 @@ export function bulkKey(number: number): string {
 
 /** Fills a new cluster of each system, one at a time, and measures it. */
 export async function* largeStoreRows(field: Field): AsyncGenerator<Row> {
-  const { starts, scale: { keys }, onStep } = field;
+  const { starts, scale: { keys, rounds }, onStep } = field;
   if (keys === 0) return;
   const [filling, memory, restart] = [new Samples(), new Samples(), new Samples()];
-  const ownRows: Row[] = [];
+  const underLoad = new Map<string, Samples>();
   for (const start of starts) {
     await using system = await start();
     const { name } = system;
@@ -30,19 +30,26 @@ export async function* largeStoreRows(field: Field): AsyncGenerator<Row> {
     memory.add(name, await memoryOf(system));
     onStep(`${name}: killing and starting a node`);
     const follower = await followerOf(system);
-    await follower.kill();
-    restart.add(name, await timeOf(() => startAgain(follower)));
-    if (system instanceof RaftKvSystem) ownRows.push(...await rowsUnderLoad(system, field));
+    for (let round = 0; round < Math.min(rounds, RESTARTS_MAX); round++) {
+      await follower.kill();
+      restart.add(name, await timeOf(() => startAgain(follower)));
+    }
+    if (system instanceof RaftKvSystem) await measureUnderLoad(system, field, underLoad);
   }
   const label = `${keys.toLocaleString("en-US")} keys`;
   yield filling.row({ work: `Writing ${label}`, unit: "s" });
   yield memory.row({ work: `Memory of a node, ${label}`, unit: "MiB" });
   yield restart.row({ work: `Restart after \`kill -9\`, ${label}`, unit: "s" });
-  yield* ownRows;
+  for (const [name, samples] of underLoad) {
+    const [work = "", unit = ""] = name.split("\t");
+    yield samples.row({ work, unit });
+  }
 }
 
 /** Time for a system to finish what a load left to do, before its memory counts. */
 const IDLE_MS = 5_000;
+
+const RESTARTS_MAX = 3;
 
 /** Operations of one transaction: the most that etcd takes by default. */
 const PAIRS_PER_CALL = 128;
@@ -66,7 +73,11 @@ export async function fill(system: System, keys: number): Promise<void> {
 }
 
 /** Measures snapshots of the leader, and then a new member, while the leader takes writes. */
-async function rowsUnderLoad(system: RaftKvSystem, { scale, onStep }: Field): Promise<Row[]> {
+async function measureUnderLoad(
+  system: RaftKvSystem,
+  { scale, onStep }: Field,
+  figures: Map<string, Samples>,
+): Promise<void> {
   const leader = await system.leader();
   let written = 0;
   const writeDuring = async (work: Promise<unknown>): Promise<OpenLoopResult> => {
@@ -79,12 +90,11 @@ async function rowsUnderLoad(system: RaftKvSystem, { scale, onStep }: Field): Pr
     return result;
   };
   const idle = () => new Promise((resolve) => setTimeout(resolve, 2_000 * scale.seconds));
-  const figures = new Map<string, Samples>();
   const add = (work: string, unit: string, figure: number) =>
-    figures.getOrInsert(`${work}\t${unit}`, new Samples()).add("RaftKV", figure);
+    figures.getOrInsert(`${work}\t${unit}`, new Samples()).add(system.name, figure);
   await writeDuring(idle());
   for (let round = 1; round <= scale.rounds; round++) {
-    onStep(`RaftKV: writing during a snapshot, round ${round} of ${scale.rounds}`);
+    onStep(`${system.name}: writing during a snapshot, round ${round} of ${scale.rounds}`);
     const calm = await writeDuring(idle());
     const snapshot = timeOf(() => system.snapshot(leader));
     const busy = await writeDuring(snapshot);
@@ -94,16 +104,12 @@ async function rowsUnderLoad(system: RaftKvSystem, { scale, onStep }: Field): Pr
     add("Longest put without a snapshot", "ms", calm.maxMs);
     add("Longest put during a snapshot", "ms", busy.maxMs);
   }
-  onStep("RaftKV: replacing a member");
+  onStep(`${system.name}: replacing a member`);
   const follower = await followerOf(system);
   const catchUp = timeOf(() => system.replace(follower).then(ready));
   const { p99Ms } = await writeDuring(catchUp);
   add("New member catches up", "s", await catchUp);
   add("Put latency p99 meanwhile", "ms", p99Ms);
-  return [...figures].map(([name, samples]) => {
-    const [work = "", unit = ""] = name.split("\t");
-    return samples.row({ work, unit });
-  });
 }
 
 async function followerOf(system: System): Promise<SystemNode> {

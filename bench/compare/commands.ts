@@ -27,12 +27,11 @@ export async function* commandRows({ starts, scale, onStep }: Field): AsyncGener
     }
   }
   yield gets.row({ work: "One `get`", unit: "ms" });
-  const own = systems.find(({ name }) => name === "RaftKV");
-  if (own !== undefined) yield* await importRows(own, { scale, onStep });
+  yield* await importRows(systems.filter(({ name }) => name !== "etcd"), { scale, onStep });
 }
 
 async function importRows(
-  system: System,
+  systems: readonly System[],
   { scale, onStep }: Omit<Field, "starts">,
 ): Promise<Row[]> {
   using directory = new TemporaryDirectory();
@@ -42,11 +41,13 @@ async function importRows(
   const [imported, written] = [new Samples(), new Samples()];
   for (let round = 0; round <= scale.rounds; round++) {
     onStep(`Importing ${count} keys, round ${round} of ${scale.rounds}`);
-    const importSeconds = await system.command!(["import", path, "--yes"])!;
-    const writeSeconds = await timeOf(() => fill(system, count));
-    if (round === 0) continue;
-    imported.add(system.name, count / importSeconds);
-    written.add(system.name, count / writeSeconds);
+    for (const system of systems) {
+      const importSeconds = await system.command!(["import", path, "--yes"])!;
+      const writeSeconds = await timeOf(() => fill(system, count));
+      if (round === 0) continue;
+      imported.add(system.name, count / importSeconds);
+      written.add(system.name, count / writeSeconds);
+    }
   }
   const label = `${count.toLocaleString("en-US")} keys`;
   return [

@@ -5,7 +5,7 @@ import { typeOf } from "../../server/etcd/protocol/message_type.ts";
 import { CompareTarget, type Decoded } from "../../server/etcd/protocol/messages.ts";
 import { decode } from "../../server/etcd/protocol/protobuf.ts";
 import { GrpcClient } from "../../tools/harness/grpc_client.ts";
-import { callLoop, type Calls } from "./call_loop.ts";
+import { anyOf, callLoop, type Calls } from "./call_loop.ts";
 import {
   callOf,
   type ClientTls,
@@ -15,6 +15,7 @@ import {
   rangeCall,
   send,
 } from "./grpc.ts";
+import { GrpcCaller } from "./grpc_caller.ts";
 import { closedLoop, requestOf } from "./h2load.ts";
 import { keyOf, type LoadResult, VALUE } from "./load.ts";
 import { Samples } from "./samples.ts";
@@ -50,7 +51,8 @@ export const CLIENT_WORKS: readonly Work[] = [{
 }, {
   work: `Compare and put, ${CALLERS} clients`,
   figure: "rate",
-  run: (url, seconds) => callLoop(url, { ...APART, seconds, tls: {}, calls: updates }),
+  run: (url, seconds) =>
+    callLoop({ ...APART, seconds, connect: connectTo(url, {}), calls: updates }),
 }, {
   work: "Page of 500 among 100,000 keys with count, p50",
   figure: "p50Ms",
@@ -61,14 +63,15 @@ export const CLIENT_WORKS: readonly Work[] = [{
 
 /** Returns the loads of Kubernetes, whose calls share a connection with a client certificate. */
 export function kubernetesWorks(tls: ClientTls): readonly Work[] {
-  const workOf = (name: string, calls: () => Calls): Work => ({
+  const workOf = (name: string, calls: () => Calls<GrpcCall>): Work => ({
     work: `${name}, ${CALLERS} calls on one connection`,
     figure: "rate",
-    run: (url, seconds) => callLoop(url, { clients: 1, inFlight: CALLERS, seconds, tls, calls }),
+    run: (url, seconds) =>
+      callLoop({ clients: 1, inFlight: CALLERS, seconds, connect: connectTo(url, tls), calls }),
   });
   return [
-    workOf("Put", () => repeated(PUT)),
-    workOf("Range of one key", () => repeated(RANGE)),
+    workOf("Put", () => anyOf([PUT])),
+    workOf("Range of one key", () => anyOf([RANGE])),
     workOf("Compare and put", updates),
   ];
 }
@@ -96,12 +99,12 @@ export async function* etcdApiRows(field: Field, works: readonly Work[]): AsyncG
   }
 }
 
-function* repeated(call: GrpcCall): Calls {
-  for (;;) yield call;
+function connectTo(url: string, tls: ClientTls): () => Promise<GrpcCaller> {
+  return () => GrpcCaller.connect({ url, tls });
 }
 
 /** Yields Kubernetes' update of a new key: put it if it still has the revision that the caller last saw. */
-function* updates(): Calls {
+function* updates(): Calls<GrpcCall> {
   const [key, value] = [`/registry/pods/${crypto.randomUUID()}`, bytesOf(VALUE)];
   const [success, failure] = [[{ requestPut: { key, value } }], [{ requestRange: { key } }]];
   for (let modRevision = 0;;) {

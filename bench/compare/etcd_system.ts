@@ -78,6 +78,11 @@ function tlsOf({ site, hasClientCertificates }: Deployment): EtcdTls {
 }
 
 class EtcdSystemNode extends EtcdNode implements SystemNode {
+  /** Nothing compacts its history of documents, which would exceed the default quota. */
+  protected override spawn(executable: string, args: readonly string[]): void {
+    super.spawn(executable, [...args, `--quota-backend-bytes=${8 * 2 ** 30}`]);
+  }
+
   /** Whether a linearizable read succeeds, for which it must have caught up. */
   async isHealthy(): Promise<boolean> {
     await send(this.client, rangeCall(keyOf(1)));

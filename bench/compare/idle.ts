@@ -1,9 +1,10 @@
 // The memory and the CPU time of a cluster that has nothing to do.
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { cpuShareOf } from "./cpu_time.ts";
 import { Samples } from "./samples.ts";
 import type { Field } from "./suite.ts";
-import { memoryOf, type System } from "./system.ts";
+import { memoryOf } from "./system.ts";
 import type { Row } from "./table.ts";
 
 /** Measures a new cluster of each system, one at a time. */
@@ -21,26 +22,4 @@ export async function* idleRows({ starts, scale, onStep }: Field): AsyncGenerato
   yield memory.row({ work: "Memory of an idle node", unit: "MiB" });
   yield idle.row({ work: "CPU of an idle cluster", unit: "ms/s" });
   yield afterLoad.row({ work: "CPU of a cluster in the seconds after a load", unit: "ms/s" });
-}
-
-/** Waits, and returns the milliseconds for which all threads of all nodes ran in each second. */
-async function cpuShareOf({ nodes }: System, seconds: number): Promise<number> {
-  const threads = () => new Map(nodes.flatMap(({ pid }) => runningTimesOf(pid!)));
-  const before = threads();
-  await sleep(1_000 * seconds);
-  const ranMs = threads().entries().reduce((sum, [id, ms]) => sum + ms - (before.get(id) ?? 0), 0);
-  return ranMs / seconds;
-}
-
-/** Returns the milliseconds for which each thread of a process has run. */
-function runningTimesOf(pid: number): [thread: string, runningMs: number][] {
-  return [...Deno.readDirSync(`/proc/${pid}/task`)].flatMap(({ name }) => {
-    try {
-      const [runningNs] = Deno.readTextFileSync(`/proc/${pid}/task/${name}/schedstat`).split(" ");
-      return [[name, Number(runningNs) / 1e6]];
-    } catch {
-      // The thread has ended.
-      return [];
-    }
-  });
 }

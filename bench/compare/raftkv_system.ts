@@ -14,14 +14,19 @@ import { keyOf, type Load, type LoadResult, timeOf, VALUE } from "./load.ts";
 import { startRelay } from "./relay.ts";
 import type { Deployment } from "./setup.ts";
 import { lastWatcher, socketLoop } from "./socket_loop.ts";
-import type { Pairs, System, SystemNode } from "./system.ts";
+import type { Pairs, System, SystemName, SystemNode } from "./system.ts";
 
-/** Starts three nodes, each with `flags` besides its own. */
-export function startRaftKv(
-  deployment: Deployment,
-  flags: readonly string[] = [],
-): Promise<RaftKvSystem> {
-  return new RaftKvSystem(deployment, flags).launch();
+/** The program of the nodes. */
+export interface Build {
+  /** The flags of each node, besides its own. */
+  readonly flags?: readonly string[];
+  /** The bundle of an earlier commit, in place of that of the working tree. */
+  readonly baseline?: string;
+}
+
+/** Starts three nodes. */
+export function startRaftKv(deployment: Deployment, build: Build = {}): Promise<RaftKvSystem> {
+  return new RaftKvSystem(deployment, build).launch();
 }
 
 const BUNDLE = "raftkv.js";
@@ -29,7 +34,7 @@ const RUN = ["run", "-qA", "--no-config", `--v8-flags=${V8_FLAGS}`];
 
 /** A cluster of RaftKV. */
 export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
-  readonly name = "RaftKV";
+  readonly name: SystemName;
   nodes: readonly RaftKvNode[];
   /** The client with the root token, if there are tokens. */
   readonly #admin: HttpClient;
@@ -37,8 +42,9 @@ export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
   readonly #client: HttpClient;
   readonly #deployment: Deployment;
   readonly #flags: readonly string[];
+  readonly #baseline: string | undefined;
 
-  constructor(deployment: Deployment, flags: readonly string[]) {
+  constructor(deployment: Deployment, { flags = [], baseline }: Build) {
     const { isSecure, site, delayMs } = deployment;
     super({ hasTls: isSecure, hasRelays: delayMs > 0 });
     const security = isSecure ? { ...site.tls, ...site.closed } : {};
@@ -46,6 +52,8 @@ export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
       ...Object.entries(security).map(([name, value]) => `--${name}=${value}`),
       ...["--secret-file", site.path("secret"), ...flags],
     ];
+    this.name = baseline === undefined ? "RaftKV" : "Baseline";
+    this.#baseline = baseline;
     this.#deployment = deployment;
     this.#admin = this.owned.use(new HttpClient(site.read("ca.crt")));
     this.#admin.token = isSecure ? site.root : undefined;
@@ -56,12 +64,17 @@ export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
     );
   }
 
+  get token(): string | undefined {
+    return this.#client.token;
+  }
+
   protected override async startNodes(): Promise<void> {
     const { isSecure, hasClientCertificates, delayMs } = this.#deployment;
     // The fourth place is for `replace`.
     const places = [...this.network.founders, this.network.vacantPlace(this.nodes)];
     if (delayMs > 0) this.owned.use(await startRelay(places, delayMs));
-    await writeBundle(this.path(BUNDLE));
+    if (this.#baseline === undefined) await writeBundle(this.path(BUNDLE));
+    else await Deno.copyFile(this.#baseline, this.path(BUNDLE));
     // Deno takes 50 MiB more at the first start of a program, until it has cached its analysis.
     await runOrThrow(Deno.execPath(), [...RUN, this.path(BUNDLE), "--version"]);
     await super.startNodes();

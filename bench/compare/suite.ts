@@ -105,7 +105,7 @@ const OUTAGES: readonly EventMeasurement[] = [
     work: "Leadership transfer, longest write gap (∞: a write failed)",
     unit: "ms",
     // Redis's replicas refuse writes.
-    only: ["RaftKV", "etcd"],
+    only: ["RaftKV", "Baseline", "etcd"],
     rounds: ({ kills }) => Math.ceil(kills / 4),
     measure: handOver,
   },
@@ -141,7 +141,7 @@ export async function* clusterRows(
 }
 
 /** Running clusters in place of their starts. */
-interface Running extends Omit<Field, "starts"> {
+export interface Running extends Omit<Field, "starts"> {
   readonly systems: readonly System[];
 }
 
@@ -165,7 +165,7 @@ async function loadRows(
       if (result === undefined || round === 0) continue;
       rates.add(system.name, result.rate);
       cores.add(system.name, result.generatorCores);
-      if (system.name !== "RaftKV") continue;
+      if (system.name !== "RaftKV" && system.name !== "Baseline") continue;
       costs.add(system.name, 1_000 * times().runningMs / (result.rate * seconds));
     }
   }

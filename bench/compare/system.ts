@@ -4,8 +4,8 @@ import type { NodeProcess } from "../../tools/harness/node_process.ts";
 import type { Load, LoadResult } from "./load.ts";
 import { spreadOf } from "./statistics.ts";
 
-/** The name of a system. */
-export type SystemName = "RaftKV" | "etcd" | "Redis";
+/** The name of a system. `Baseline` is an earlier commit of RaftKV. */
+export type SystemName = "RaftKV" | "Baseline" | "etcd" | "Redis";
 
 /** Something for each system that has it. */
 export type BySystem<T> = Readonly<Partial<Record<SystemName, T>>>;
@@ -30,6 +30,8 @@ export interface SystemNode
 export interface System extends AsyncDisposable {
   readonly name: SystemName;
   readonly nodes: readonly SystemNode[];
+  /** The bearer token of its clients, if it requires one. */
+  readonly token?: string | undefined;
   /** Waits until there is a leader that all nodes follow, and returns it. */
   leader(): Promise<SystemNode>;
   /** Loads the leader. */

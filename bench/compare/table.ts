@@ -19,18 +19,36 @@ export function ratioTo(column: SystemName, { figures }: Row): number | null {
   return own === undefined || other === undefined ? null : own.median / other.median;
 }
 
-const COLUMNS: readonly SystemName[] = ["RaftKV", "etcd", "Redis"];
+/** A smaller difference of the medians is a tie. */
+const TIE_SHARE = 0.05;
 
-/** Formats the medians, and RaftKV's ratio to etcd, as Markdown. */
+/**
+ * Compares RaftKV with another column; null if either is absent. It is a tie unless every round of one
+ * beats every round of the other, and the medians differ by more than 5%.
+ */
+export function standingTo(column: SystemName, row: Row): "ahead" | "tie" | "behind" | null {
+  const [own, other] = [row.figures.RaftKV, row.figures[column]];
+  if (own === undefined || other === undefined) return null;
+  const overlap = own.min <= other.max && other.min <= own.max;
+  if (overlap || Math.abs(own.median / other.median - 1) <= TIE_SHARE) return "tie";
+  return (own.median > other.median) === (row.unit === "1/s") ? "ahead" : "behind";
+}
+
+const COLUMNS: readonly SystemName[] = ["RaftKV", "Baseline", "etcd", "Redis"];
+
+/** Formats the medians, and RaftKV's ratios to the baseline and to etcd, as Markdown. `≈` marks a tie. */
 export function tableOf(rows: readonly Row[]): string {
   const columns = COLUMNS.filter((column) => rows.some(({ figures }) => column in figures));
+  const others = columns.filter((column) => column === "Baseline" || column === "etcd");
   const lines = rows.map((row) => [
     row.work,
     row.unit,
     ...columns.map((column) => figure(row.figures[column]?.median)),
-    figure(ratioTo("etcd", row) ?? undefined),
+    ...others.map((other) =>
+      (standingTo(other, row) === "tie" ? "≈ " : "") + (ratioTo(other, row)?.toFixed(2) ?? "")
+    ),
   ]);
-  const head = ["Load", "Unit", ...columns, "RaftKV / etcd"];
+  const head = ["Load", "Unit", ...columns, ...others.map((other) => `÷ ${other}`)];
   const widths = head.map((name, at) =>
     Math.max(name.length, ...lines.map((line) => line[at]!.length))
   );

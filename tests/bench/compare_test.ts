@@ -1,8 +1,9 @@
-import { assertEquals, assertStringIncludes } from "@std/assert";
-import { chartOf } from "../../bench/compare/chart.ts";
+import { assertEquals } from "@std/assert";
+import { LAST_RELEASE } from "../../bench/compare/baseline.ts";
 import { Samples } from "../../bench/compare/samples.ts";
 import { quantile, spreadOf } from "../../bench/compare/statistics.ts";
-import { figure, ratioTo, type Row, tableOf } from "../../bench/compare/table.ts";
+import { figure, ratioTo, type Row, standingTo, tableOf } from "../../bench/compare/table.ts";
+import { RELEASES } from "../compat/release.ts";
 
 const ROW: Row = {
   work: "PUT",
@@ -48,9 +49,9 @@ Deno.test("The table has a column for each system measured, and the ratio to etc
   assertEquals(
     tableOf(rows).split("\n").map((line) => line.replaceAll(/ +/g, " ")),
     [
-      "| Load | Unit | RaftKV | etcd | RaftKV / etcd |",
+      "| Load | Unit | RaftKV | etcd | ÷ etcd |",
       tableOf(rows).split("\n")[1]!,
-      "| PUT | 1/s | 300 | 100 | 3 |",
+      "| PUT | 1/s | 300 | 100 | 3.00 |",
       "| GET | 1/s | | | |",
     ],
   );
@@ -61,10 +62,19 @@ Deno.test("Figures have three significant digits", () => {
   assertEquals(figures, ["16,200", "0.568", "28", "∞", ""]);
 });
 
-Deno.test("The chart draws the rows that etcd has, too, and escapes what they are called", () => {
-  const own: Row = { ...ROW, work: "alone", figures: { RaftKV: ROW.figures.RaftKV! } };
-  const chart = chartOf([{ ...ROW, work: "<PUT>" }, own], "a");
-  assertStringIncludes(chart, "&lt;PUT>");
-  assertEquals(chart.includes("alone"), false);
-  assertEquals(chart.match(/<rect x/g)?.length, 1);
+Deno.test("A difference within the rounds, or of 5% at most, is a tie", () => {
+  const standing = (unit: string, own: number[], baseline: number[]) => {
+    const figures = { RaftKV: spreadOf(own), Baseline: spreadOf(baseline) };
+    return standingTo("Baseline", { ...ROW, unit, figures });
+  };
+  assertEquals(standing("1/s", [70, 80, 101], [100, 110, 120]), "tie");
+  assertEquals(standing("1/s", [96, 97], [100, 101]), "tie");
+  assertEquals(standing("1/s", [93, 94], [100, 101]), "behind");
+  assertEquals(standing("µs", [93, 94], [100, 101]), "ahead");
+  assertEquals(standing("MiB", [110], [100]), "behind");
+  assertEquals(standingTo("Baseline", ROW), null);
+});
+
+Deno.test("The default baseline is the last release", () => {
+  assertEquals(LAST_RELEASE, RELEASES.at(-1));
 });

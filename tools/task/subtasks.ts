@@ -59,6 +59,7 @@ export const SUBTASKS = {
   },
   bench: {
     compare: ["Compare RaftKV with etcd and Redis (the default)", "run -A bench/compare.ts"],
+    check: ["Tell in five minutes whether a change is slower", "run -A bench/compare.ts --check"],
     etcd: [
       "Compare RaftKV with etcd under the same loads of gRPC",
       "run -A bench/compare.ts --setup etcd",
@@ -71,10 +72,7 @@ export const SUBTASKS = {
     ],
     isolation: ["Measure waits beside expensive requests", "run -A bench/isolation_bench.ts"],
     memory: ["Measure the resident memory of three nodes", "run -A bench/memory.ts"],
-    large: [
-      "Measure a store of a million keys",
-      "run -RW --v8-flags=--expose-gc bench/large_store.ts",
-    ],
+    large: ["Compare stores of a million keys", "run -A bench/compare.ts --setup large"],
     install: ["Measure the size and time of each way to install", "run -A bench/install.ts"],
   },
   record: {

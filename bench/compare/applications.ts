@@ -1,0 +1,160 @@
+// Requests as applications send them: documents and small values, to many keys, from few clients, at any
+// node.
+
+import { anyOf, type Caller, callLoop } from "./call_loop.ts";
+import { cpuShareOf, watchCpu } from "./cpu_time.ts";
+import { type ClientTls, putCall, rangeCall } from "./grpc.ts";
+import { type Endpoint, GrpcCaller } from "./grpc_caller.ts";
+import { HttpCaller, httpRequestOf } from "./http_caller.ts";
+import { KEYS, VALUE } from "./load.ts";
+import { Samples } from "./samples.ts";
+import type { Field, Running } from "./suite.ts";
+import { memoryOf, type System } from "./system.ts";
+import type { Row } from "./table.ts";
+
+/** The requests of a load. */
+export interface Shape {
+  readonly work: string;
+  readonly operation: "put" | "get";
+  /** The value of each key. */
+  readonly json: string;
+  readonly keys: number;
+  readonly clients: number;
+  readonly isAtFollower?: boolean;
+}
+
+/** Returns a list of small objects, of about this size. */
+function documentOf(sizeBytes: number): string {
+  const itemOf = (id: number) => ({ id, host: `replica-${id}`, up: true, zone: ["x", "y"] });
+  const length = Math.round(sizeBytes / (JSON.stringify(itemOf(100)).length + 1));
+  return JSON.stringify(Array.from({ length }, (_, id) => itemOf(id)));
+}
+
+const SMALL = { operation: "put", json: JSON.stringify(VALUE), keys: KEYS } as const;
+const MEDIUM = { operation: "put", json: documentOf(4_096), keys: 1_000 } as const;
+const LARGE = { operation: "put", json: documentOf(100_000), keys: 100 } as const;
+
+/** The loads, in their order. */
+export const SHAPES: readonly Shape[] = [
+  { ...SMALL, work: "Small puts, 64 clients", clients: 64 },
+  { ...SMALL, work: "Small puts at a follower, 64 clients", clients: 64, isAtFollower: true },
+  { ...SMALL, work: "Small puts, 4 clients", clients: 4 },
+  { ...MEDIUM, work: "Puts of 4 KB, 16 clients", clients: 16 },
+  { ...LARGE, work: "Gets of 100 KB, 4 clients", clients: 4, operation: "get" },
+  { ...LARGE, work: "Puts of 100 KB, 4 clients", clients: 4 },
+];
+
+const PROTOCOLS = ["HTTP", "gRPC"] as const;
+type Protocol = typeof PROTOCOLS[number];
+
+/** Measures clusters that run side by side. It yields the rates, then the CPU times, then the memory. */
+export async function* applicationRows(
+  { starts, ...field }: Field,
+  { tls, shapes = SHAPES }: { readonly tls: ClientTls; readonly shapes?: readonly Shape[] },
+): AsyncGenerator<Row> {
+  await using clusters = new AsyncDisposableStack();
+  const systems: System[] = [];
+  for (const start of starts) systems.push(clusters.use(await start()));
+  const [costs, memory] = [[] as Row[], new Samples()];
+  for (const shape of shapes) {
+    const figures = await measureShape({ ...field, systems }, { shape, tls, memory });
+    for (const protocol of PROTOCOLS) {
+      const { rate, cores, cpu } = figures[protocol];
+      yield rate.row({ work: `${shape.work}, ${protocol}`, unit: "1/s" }, cores);
+      costs.push(cpu.row({ work: `CPU: ${shape.work}, ${protocol}`, unit: "µs" }));
+    }
+  }
+  yield* costs;
+  yield memory.row({ work: "Memory of a node under the puts of 100 KB", unit: "MiB" });
+}
+
+/** Measures a load in rounds, after one that does not count. */
+async function measureShape(
+  { systems, scale: { rounds, seconds }, onStep }: Running,
+  { shape, tls, memory }: { shape: Shape; tls: ClientTls; memory: Samples },
+) {
+  const samples = () => ({ rate: new Samples(), cores: new Samples(), cpu: new Samples() });
+  const figures = { HTTP: samples(), gRPC: samples() };
+  const turns = systems.flatMap((system) => {
+    // etcd always gets gRPC, and stands in the rows of both protocols.
+    const isEtcd = system.name === "etcd";
+    return PROTOCOLS.slice(isEtcd ? 1 : 0).map((protocol) => ({
+      system,
+      rows: isEtcd ? PROTOCOLS : [protocol],
+      load: loadOf(shape, { protocol, token: system.token }),
+    }));
+  });
+  if (shape.operation === "get") {
+    for (const system of systems) await fill(system, { shape, tls });
+  }
+  for (let round = 0; round <= rounds; round++) {
+    onStep(`${shape.work}, round ${round} of ${rounds}`);
+    for (const { system, rows, load } of turns) {
+      const leader = await system.leader();
+      const { url } = shape.isAtFollower ? system.nodes.find((node) => node !== leader)! : leader;
+      const ranMs = watchCpu(system);
+      // The compiler needs longer for the first load.
+      const isCold = round === 0 && shape === SHAPES[0];
+      const result = await load({ url, tls, token: system.token }, isCold ? 3 * seconds : seconds);
+      await settle(system);
+      if (round === 0) continue;
+      const cpuUs = 1_000 * ranMs() / result.count;
+      for (const { rate, cores, cpu } of rows.map((protocol) => figures[protocol])) {
+        rate.add(system.name, result.rate);
+        cores.add(system.name, result.generatorCores);
+        cpu.add(system.name, cpuUs);
+      }
+      if (shape === SHAPES.at(-1)) memory.add(system.name, await memoryOf(system));
+    }
+  }
+  return figures;
+}
+
+function keysOf({ keys, json }: Shape): string[] {
+  return Array.from({ length: keys }, (_, number) => `size-${json.length}/key-${number}`);
+}
+
+/** Encodes the requests of a shape, and returns the function that sends them. */
+function loadOf(
+  shape: Shape,
+  { protocol, token }: Pick<Endpoint, "token"> & { protocol: Protocol },
+) {
+  const { json, clients } = shape;
+  const isPut = shape.operation === "put";
+  const loop =
+    <Call>(calls: Call[], connect: (endpoint: Endpoint) => Promise<Caller<Call>>) =>
+    (endpoint: Endpoint, seconds: number) =>
+      callLoop({
+        clients,
+        inFlight: 1,
+        seconds,
+        connect: () => connect(endpoint),
+        calls: () => anyOf(calls),
+      });
+  const requestOf = (key: string) => httpRequestOf({ token }, key, isPut ? json : undefined);
+  const callOf = (key: string) =>
+    isPut ? putCall(key, json) : { ...rangeCall(key), responseBytesMin: json.length };
+  return protocol === "HTTP"
+    ? loop(keysOf(shape).map(requestOf), HttpCaller.connect)
+    : loop(keysOf(shape).map(callOf), GrpcCaller.connect);
+}
+
+/** Writes each key of a shape; to RaftKV as JSON. */
+async function fill(
+  system: System,
+  { shape, tls }: { shape: Shape; tls: ClientTls },
+): Promise<void> {
+  const leader = await system.leader();
+  using http = system.name === "etcd" ? null : await HttpCaller.connect({ url: leader.url, tls });
+  for (const key of keysOf(shape)) {
+    await (http?.call(httpRequestOf(system, key, shape.json)) ?? leader.put(key, shape.json));
+  }
+}
+
+/** A cluster that runs for longer in a second is not idle. One node takes more for a snapshot. */
+const IDLE_MS_MAX = 150;
+
+/** Waits for the work that a load has left, such as a snapshot. It must not count for the next system. */
+async function settle(system: System): Promise<void> {
+  for (let checks = 0; checks < 150 && await cpuShareOf(system, 0.2) > IDLE_MS_MAX; checks++);
+}

@@ -1,0 +1,22 @@
+// An earlier commit of RaftKV, as a further system.
+
+import { CHECKOUT } from "../../tools/harness/checkout.ts";
+import { run, runOrThrow } from "../../tools/harness/run.ts";
+
+/** The commit of the last release. */
+export const LAST_RELEASE = "13c6f511";
+
+/** Whether the Git history has a commit. An archive or a shallow clone may not. */
+export async function hasCommit(commit: string): Promise<boolean> {
+  const args = ["-C", CHECKOUT, "cat-file", "-e", `${commit}^{commit}`];
+  return await run("git", args).then(({ code }) => code === 0, () => false);
+}
+
+/** Builds a commit in an empty directory, with its own tools, and returns the path of its bundle. */
+export async function buildCommit(commit: string, directory: string): Promise<string> {
+  const archive = `${directory}/files.tar`;
+  await runOrThrow("git", ["-C", CHECKOUT, "archive", "--output", archive, commit]);
+  await runOrThrow("tar", ["-xf", archive, "-C", directory]);
+  await runOrThrow(Deno.execPath(), ["run", "-qA", "tools/bundle.ts"], { cwd: directory });
+  return `${directory}/dist/raftkv.js`;
+}

@@ -1,0 +1,31 @@
+// The CPU time of a cluster, from Linux's scheduler.
+
+import { setTimeout as sleep } from "node:timers/promises";
+import type { System } from "./system.ts";
+
+/** Returns a function that returns the milliseconds for which all threads of all nodes have run since. */
+export function watchCpu({ nodes }: System): () => number {
+  const threads = () => new Map(nodes.flatMap(({ pid }) => runningTimesOf(pid!)));
+  const before = threads();
+  return () => threads().entries().reduce((sum, [id, ms]) => sum + ms - (before.get(id) ?? 0), 0);
+}
+
+/** Waits, and returns the milliseconds for which the nodes ran in each second. */
+export async function cpuShareOf(system: System, seconds: number): Promise<number> {
+  const ranMs = watchCpu(system);
+  await sleep(1_000 * seconds);
+  return ranMs() / seconds;
+}
+
+/** Returns the milliseconds for which each thread of a process has run. */
+function runningTimesOf(pid: number): [thread: string, runningMs: number][] {
+  return [...Deno.readDirSync(`/proc/${pid}/task`)].flatMap(({ name }) => {
+    try {
+      const [runningNs] = Deno.readTextFileSync(`/proc/${pid}/task/${name}/schedstat`).split(" ");
+      return [[name, Number(runningNs) / 1e6]];
+    } catch {
+      // The thread has ended.
+      return [];
+    }
+  });
+}

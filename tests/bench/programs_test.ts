@@ -1,0 +1,42 @@
+// The programs of bench/ load, and the loads of applications reach real nodes.
+
+import { assert, assertEquals } from "@std/assert";
+import { applicationRows, SHAPES } from "../../bench/compare/applications.ts";
+import { ETCD, startEtcd } from "../../bench/compare/etcd_system.ts";
+import { startRaftKv } from "../../bench/compare/raftkv_system.ts";
+import { DEPLOYED } from "../../bench/compare/setup.ts";
+import { CHECKOUT } from "../../tools/harness/checkout.ts";
+import { run } from "../../tools/harness/run.ts";
+import { Site } from "../../tools/harness/site.ts";
+import { needs, slow } from "../support/needs.ts";
+
+const FOLDER = `${CHECKOUT}/bench`;
+
+slow.test("Every benchmark loads, and has help", async () => {
+  const names = [...Deno.readDirSync(FOLDER)].map(({ name }) => name).filter((name) =>
+    name.endsWith(".ts")
+  );
+  const sources = names.map((name) => Deno.readTextFileSync(`${FOLDER}/${name}`)).join();
+  const programs = names.filter((name) => !sources.includes(`"./${name}"`));
+  assert(programs.includes("compare.ts"));
+  for (const name of programs) {
+    const { code, stdout, stderr } = await run(Deno.execPath(), ["run", "-qA", name, "--help"], {
+      cwd: FOLDER,
+    });
+    assertEquals([name, code, stderr], [name, 0, ""]);
+    assert(stdout.includes("deno"), `The help of ${name} has no command`);
+  }
+});
+
+needs(ETCD).test("The loads of documents reach RaftKV by both protocols, and etcd", async () => {
+  await using site = new Site();
+  const rows = await Array.fromAsync(applicationRows({
+    starts: [startRaftKv, startEtcd].map((start) => () => start({ ...DEPLOYED, site })),
+    scale: { rounds: 1, seconds: 0.1, kills: 0, memory: 0, idle: 0, imported: 0, keys: 0 },
+    onStep: () => {},
+  }, { tls: { ca: site.read("ca.crt") }, shapes: SHAPES.slice(-2) }));
+  assertEquals(rows.length, 9);
+  for (const { work, figures } of rows) {
+    assert(figures.RaftKV!.median > 0 && figures.etcd!.median > 0, work);
+  }
+});
