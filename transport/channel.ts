@@ -2,6 +2,7 @@
 // bytes arrive, however long their frame takes.
 
 import { invariant, LIMITS, unreachable } from "@raftkv/core";
+import { freeBytes } from "@raftkv/core/internal";
 import { encodeMessageFrame, encodePingFrame, parseFrame } from "./frame.ts";
 import type { MeshLimits } from "./mesh_limits.ts";
 import { IGNORE_EVENTS, type PeerSocket } from "./peer_socket.ts";
@@ -73,7 +74,8 @@ export class Channel {
     invariant(message.length <= LIMITS.messageBytesMax, "a message fits in one frame");
     const waiting = this.#socket.bufferedBytes;
     if (waiting + message.length > this.#context.limits.sendBufferBytesMax) return false;
-    this.#socket.send(encodeMessageFrame(message));
+    const frame = encodeMessageFrame(message);
+    this.#socket.send(frame, () => freeBytes(frame));
     this.#keepalive.onSent();
     return true;
   }

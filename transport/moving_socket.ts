@@ -67,8 +67,8 @@ export class MovingSocket implements PeerSocket {
     this.#handlers = handlers;
   }
 
-  send(bytes: Uint8Array<ArrayBuffer>): void {
-    this.#writing.send(bytes);
+  send(bytes: Uint8Array<ArrayBuffer>, onWritten?: () => void): void {
+    this.#writing.send(bytes, onWritten);
   }
 
   sendReceipt(): void {

@@ -5,7 +5,7 @@
 // Freeing detaches the buffer. A view that is used too late is empty, and throws when it is copied. It
 // never shows the bytes of another request, as that of a reused buffer would.
 
-/** The buffer of one array. No slab, no block of the store and no buffer of a program is one. */
+/** The buffer of one array. No slab and no block of the store is one. */
 class TransientBuffer extends ArrayBuffer {}
 
 /** Returns zeros that {@linkcode freeBytes} can free. Otherwise the garbage collector does. */

@@ -42,21 +42,21 @@ export class JsonBuilder implements JsonSink {
     this.#text = text;
   }
 
-  /** Whether the array or object that begins is a value for the store, or beyond the limit. */
+  /** Whether the array or object that begins is a value for the store. */
   wantsText(): boolean {
     this.#isKept = this.#isWithinLimit();
-    return this.#isValue || !this.#isKept;
+    return this.#isKept && this.#isValue;
   }
 
   /** Such an array or object. */
   onText(json: RawJson): void {
-    if (this.#isKept) this.#put(json);
+    this.#put(json);
   }
 
   /** Any other array or object begins. */
   onOpen(isList: boolean): void {
     const container = isList ? [] : {};
-    this.#put(container);
+    if (this.#isKept) this.#put(container);
     this.#unfinished.push({ container, name: "" });
   }
 

@@ -9,7 +9,7 @@ export type Verdict = "complete" | "incomplete" | "invalid" | "too deep";
 
 /** The characters between two checks for a long string, which `insideEnd` passes faster than the table. */
 const RUN_UNITS = 2_048;
-const FIRST_RUN_UNITS = 256;
+const FIRST_RUN_UNITS = 32;
 
 /** The UTF-8 of a run. To read its characters from the string would take as long as all the rest. */
 const runBytes = new Uint8Array(3 * RUN_UNITS);

@@ -1,5 +1,6 @@
 // A connection as the duplex stream that the packages for other protocols take.
 
+import { Buffer } from "node:buffer";
 import { Duplex } from "node:stream";
 import { freeBytes } from "@raftkv/core/internal";
 import { type Reservation, UNRESERVED_BYTES } from "../flow/mod.ts";
@@ -18,7 +19,8 @@ export class ConnectionSocket extends Duplex implements Connection {
   /** The bytes since the last message or pause. */
   #unpausedBytes = 0;
   #reservation: Reservation | undefined;
-  readonly #buffer = new ReadBuffer();
+  /** The readers keep parts of what they get, and each would keep a whole slab alive. */
+  readonly #buffer = new ReadBuffer((bytes) => Buffer.from(bytes));
 
   /** @param received Bytes that were read from the connection and belong to the new protocol. */
   constructor(stream: ByteStream, received: Uint8Array) {

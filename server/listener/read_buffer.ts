@@ -1,33 +1,35 @@
 // The space into which a connection reads when nobody knows how much will come.
 
-import { ByteSlab } from "@raftkv/core/codec";
 import { freeBytes, transientBytes } from "@raftkv/core/internal";
 
-/** Is small while its connection sends little, and large after a read has filled it. */
+/** Is large only while reads fill it. A connection that has once filled it keeps a medium size. */
 export class ReadBuffer {
-  readonly #small: Uint8Array = new Uint8Array(SMALL_BYTES);
-  #wasFilled = false;
+  readonly #copy: (bytes: Uint8Array) => Uint8Array;
+  #kept: Uint8Array = new Uint8Array(SMALL_BYTES);
   /** The space for the next read. */
-  space: Uint8Array = this.#small;
+  space: Uint8Array = this.#kept;
 
-  /** Returns the bytes of a read, which belong to the caller. */
+  /** @param copy Allocates the result of a read. */
+  constructor(copy: (bytes: Uint8Array) => Uint8Array) {
+    this.#copy = copy;
+  }
+
+  /** Returns a copy of the bytes of a read. */
   take(sizeBytes: number): Uint8Array {
     const { space } = this;
-    const bytes = received.copy(space.subarray(0, sizeBytes));
-    // The rest of a long message says nothing about the size of the next.
-    const isLittle = sizeBytes < SMALL_BYTES && !this.#wasFilled;
-    this.#wasFilled = sizeBytes === space.length;
-    if (space === this.#small) {
-      if (this.#wasFilled) this.space = transientBytes(LARGE_BYTES);
-    } else if (isLittle) {
-      this.space = this.#small;
-      freeBytes(space);
+    const bytes = this.#copy(space.subarray(0, sizeBytes));
+    if (sizeBytes < space.length) {
+      this.space = this.#kept;
+      if (space !== this.#kept) freeBytes(space);
+    } else if (sizeBytes === SMALL_BYTES) {
+      this.space = this.#kept = new Uint8Array(MEDIUM_BYTES);
+    } else if (sizeBytes === MEDIUM_BYTES) {
+      this.space = transientBytes(LARGE_BYTES);
     }
     return bytes;
   }
 }
 
 const SMALL_BYTES = 4_096;
+const MEDIUM_BYTES = 16_384;
 const LARGE_BYTES = 65_536;
-
-const received = new ByteSlab();

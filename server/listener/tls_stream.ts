@@ -13,7 +13,7 @@
 import { nextTick } from "node:process";
 import { Duplex } from "node:stream";
 import { TLSSocket, type TLSSocketOptions } from "node:tls";
-import { ByteWriter } from "@raftkv/core/codec";
+import { ByteSlab, ByteWriter } from "@raftkv/core/codec";
 import { freeBytes } from "@raftkv/core/internal";
 import { end, writeAll } from "./connection.ts";
 import { ReadBuffer } from "./read_buffer.ts";
@@ -40,7 +40,7 @@ export class TlsStream implements ByteStream {
   readonly #raw: ByteStream;
   /** The encrypted bytes as `node:tls` takes and gives them. */
   #wire: Duplex | null = null;
-  readonly #buffer = new ReadBuffer();
+  readonly #buffer = new ReadBuffer((bytes) => records.copy(bytes));
   readonly #decrypted: Uint8Array[] = [];
   /** The part of the first of them that was read. */
   #readBytes = 0;
@@ -281,3 +281,6 @@ const HANDSHAKE_FAILURE = Uint8Array.of(21, 3, 3, 0, 2, 2, 40);
 const HELLO_BYTES_MAX = 65_536;
 
 const CLOSED = new Error("The connection is closed");
+
+/** The memory of received records until they are decrypted. */
+const records = new ByteSlab();

@@ -32,6 +32,20 @@ export class Http1Body {
     return this.#sizeBytes;
   }
 
+  /** Returns the place of its next bytes, so that they need no copy; null if it comes in chunks. */
+  space(): Uint8Array | null {
+    if (this.#isChunked) return null;
+    const end = this.#sizeBytes + Math.min(this.#left, BODY_READ_BYTES);
+    if (this.#sizeBytes === this.#bytes.length) this.#growTo(end);
+    return this.#bytes.subarray(this.#sizeBytes, end);
+  }
+
+  /** Takes note of how many bytes were written into the space. */
+  received(sizeBytes: number): void {
+    this.#sizeBytes += sizeBytes;
+    this.#left -= sizeBytes;
+  }
+
   /**
    * Takes what has arrived, and returns the body once it is complete, else null. The caller may free it.
    *
@@ -76,22 +90,28 @@ export class Http1Body {
 
   #append(bytes: Uint8Array): void {
     const sizeBytes = this.#sizeBytes + bytes.length;
-    if (sizeBytes > this.#bytes.length) {
-      const announcedBytes = this.#isChunked ? Infinity : this.#sizeBytes + this.#left;
-      const larger = transientBytes(Math.min(announcedBytes, 2 * sizeBytes));
-      larger.set(this.#bytes.subarray(0, this.#sizeBytes));
-      freeBytes(this.#bytes);
-      this.#bytes = larger;
-    }
+    if (sizeBytes > this.#bytes.length) this.#growTo(sizeBytes);
     this.#bytes.set(bytes, this.#sizeBytes);
-    this.#sizeBytes = sizeBytes;
-    this.#left -= bytes.length;
+    this.received(bytes.length);
+  }
+
+  #growTo(sizeBytes: number): void {
+    const announcedBytes = this.#isChunked ? Infinity : this.#sizeBytes + this.#left;
+    const wantedBytes = Math.max(sizeBytes, 2 * this.#bytes.length, FIRST_BYTES);
+    const larger = transientBytes(Math.min(announcedBytes, wantedBytes));
+    larger.set(this.#bytes.subarray(0, this.#sizeBytes));
+    freeBytes(this.#bytes);
+    this.#bytes = larger;
   }
 }
+
+/** Most bytes of one read while a large body arrives. */
+export const BODY_READ_BYTES = 65_536;
 
 /** A size and its extensions (RFC 9112, section 7.1.1), which mean nothing to this node. */
 const CHUNK_SIZE = /^([\da-f]+)([ \t]*;[\t\x20-\x7e\x80-\xff]*)?\r\n$/i;
 
+const FIRST_BYTES = 16_384;
 const NO_BYTES = new Uint8Array();
 /** Most bytes of the extensions of all chunks, and of the trailers. */
 const TEXT_BYTES_MAX = 16_384;

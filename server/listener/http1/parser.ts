@@ -3,7 +3,7 @@
 import { ApiError } from "@raftkv/core/api";
 import { bodyBytesMaxOf, type HttpRequest } from "../message.ts";
 import { targetFailure, targetOf } from "../request_target.ts";
-import { Http1Body } from "./body.ts";
+import { BODY_READ_BYTES, Http1Body } from "./body.ts";
 import { type HeaderFields, isAuthority, malformed, parseHeaders } from "./headers.ts";
 import { Http1Input } from "./input.ts";
 
@@ -31,9 +31,8 @@ export class Http1Parser {
   #head: Head | null = null;
   /** The part of the body that has arrived, if it did not arrive with the head. */
   #body: Http1Body | null = null;
+  #readsIntoBody = false;
   #expectsContinue = false;
-  /** Follows the size of the last body, since the next is mostly like it. */
-  #bufferBytes = BUFFER_BYTES;
   /** The headers of the last request as text, since most clients repeat them; null before the first. */
   #lines: string | null = null;
   #fields = parseHeaders("");
@@ -63,12 +62,14 @@ export class Http1Parser {
 
   /** Returns space for the next bytes of the connection. It overwrites the bodies of earlier requests. */
   space(): Uint8Array {
-    return this.#input.space(this.#bufferBytes);
+    const inBody = this.#body?.space() ?? null;
+    this.#readsIntoBody = inBody !== null;
+    return inBody ?? this.#input.space(this.#body === null ? BUFFER_BYTES : BODY_READ_BYTES);
   }
 
   /** Takes note of how many bytes were written into the space. */
   received(sizeBytes: number): void {
-    this.#input.received(sizeBytes);
+    (this.#readsIntoBody ? this.#body! : this.#input).received(sizeBytes);
   }
 
   /** Returns the next request, or null if it has not arrived whole. */
@@ -122,7 +123,6 @@ export class Http1Parser {
   #takeBody(): Uint8Array | null {
     if (this.#body === null) {
       const { bodyBytes } = this.#fields;
-      this.#bufferBytes = bufferBytesFor(bodyBytes ?? Infinity);
       if (bodyBytes === 0) return NO_BYTES;
       const sizeBytesMax = bodyBytesMaxOf(this.#head!.path);
       if (bodyBytes !== null) {
@@ -224,11 +224,3 @@ const HTTP2_PREFACE = "PRI * HTTP/2.0\r\n\r\n";
 
 /** Holds most requests whole. */
 const BUFFER_BYTES = 4_096;
-/** Holds a record of TLS. */
-const RECORD_BUFFER_BYTES = 16_384;
-const BODY_BUFFER_BYTES = 65_536;
-
-function bufferBytesFor(bodyBytes: number): number {
-  if (bodyBytes <= BUFFER_BYTES / 2) return BUFFER_BYTES;
-  return bodyBytes <= RECORD_BUFFER_BYTES ? RECORD_BUFFER_BYTES : BODY_BUFFER_BYTES;
-}
