@@ -16,7 +16,7 @@ export {
 } from "./versions.ts";
 export { writeCostOf } from "./kv/commands/command_traits.ts";
 export { lacksMemory } from "./replica/learner_quota.ts";
-export { freeBytes, transientBytes } from "./codec/transient_bytes.ts";
+export { freeBytes, lastingBytes, transientBytes } from "./codec/transient_bytes.ts";
 export { encodeRequest, quotasIn } from "./kv/commands/command_codec.ts";
 export { quotaKeeping } from "./kv/memory/quota.ts";
 export {

@@ -17,3 +17,8 @@ export function transientBytes(sizeBytes: number): Uint8Array {
 export function freeBytes({ buffer }: Uint8Array): void {
   if (buffer instanceof TransientBuffer && !buffer.detached) buffer.transfer(0);
 }
+
+/** Returns bytes that freeing does not affect: the given ones, or a copy if those are transient. */
+export function lastingBytes(bytes: Uint8Array): Uint8Array {
+  return bytes.buffer instanceof TransientBuffer ? new Uint8Array(bytes) : bytes;
+}

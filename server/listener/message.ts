@@ -51,10 +51,7 @@ export interface HttpResponse {
   readonly status: number;
   /** Names are in lower case. The listener adds `content-length`, except to a stream, which may bring its own. */
   readonly headers: Record<string, string>;
-  /**
-   * A stream is created while it is sent, and cancelled if the client leaves. The listener frees transient
-   * bytes after sending them.
-   */
+  /** A stream is created while it is sent, and cancelled if the client leaves. */
   readonly body: string | Uint8Array | ReadableStream<Uint8Array> | null;
   /** Whether a stream may go on until its client leaves, as that of a watch does. Default: true. */
   readonly isEndless?: boolean;

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { lastingBytes } from "@raftkv/core/internal";
 import type { ListenAddress } from "../config/listen_address.ts";
 import { failureResponse, type HttpHandler } from "./message.ts";
 import { listen } from "./listener.ts";
@@ -42,11 +43,15 @@ export function listenPlain(address: ListenAddress, handle: HttpHandler): Listen
     host: systemHost,
     address,
     limits: LISTENER_LIMITS,
-    handle: (request) => {
+    handle: async (request) => {
       const { method, headers } = request;
       const host = headers.get("host") ?? null;
       const failure = origins.denialOf({ method, origin: headers.get("origin"), host });
-      return failure === null ? handle(request) : failureResponse(failure);
+      if (failure !== null) return failureResponse(failure);
+      // The listener frees large bodies after use, and a program may keep its own.
+      const response = await handle({ ...request, body: lastingBytes(request.body) });
+      const { body } = response;
+      return body instanceof Uint8Array ? { ...response, body: lastingBytes(body) } : response;
     },
     onPeerSocket: (socket) => socket.terminate(),
     onClientSocket: (socket) => socket.close(1008, "This is no node"),

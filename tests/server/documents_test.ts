@@ -1,6 +1,8 @@
 // Documents pass through buffers that a node frees after use. Each must arrive whole, whatever its size.
 
 import { assertEquals } from "@std/assert";
+import { ByteSlab } from "@raftkv/core/codec";
+import { listenPlain, urlOfAddress } from "@raftkv/server/listener";
 import { Site } from "../../tools/harness/site.ts";
 
 /** On both sides of the size of each buffer. */
@@ -43,3 +45,22 @@ for (const scheme of ["http", "https"]) {
     });
   }
 }
+
+Deno.test("a program's handler may echo a large body, keep it, and send its own bytes twice", async () => {
+  const text = "x".repeat(100_000);
+  const own = new ByteSlab().copy(new TextEncoder().encode(text));
+  const kept: Uint8Array[] = [];
+  const listener = listenPlain({ host: "127.0.0.1", port: 0 }, ({ method, body }) => {
+    kept.push(body);
+    return { status: 200, headers: {}, body: method === "PUT" ? body : own };
+  });
+  try {
+    for (const init of [{ method: "PUT", body: text }, {}, {}]) {
+      const response = await fetch(urlOfAddress(listener), init);
+      assertEquals(await response.text() === text, true);
+    }
+    assertEquals(kept[0]!.length, text.length);
+  } finally {
+    await listener.close();
+  }
+});

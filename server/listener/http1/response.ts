@@ -59,7 +59,7 @@ export class ResponseWriter {
       this.#text += `${head}${length}\r\n`;
       if (body === null || isHead) return;
       this.addBytes(body);
-      this.#owned.push(body);
+      this.adopt(body);
     }
   }
 
@@ -93,8 +93,13 @@ export class ResponseWriter {
     if (parts.length <= 1 || sizeBytesOf(parts) > JOINED_BYTES_MAX) return parts;
     const joined = joinParts(parts);
     this.release();
-    this.#owned.push(joined);
+    this.adopt(joined);
     return [joined];
+  }
+
+  /** Takes bytes that are needed only until the present responses are written. */
+  adopt(bytes: Uint8Array): void {
+    this.#owned.push(bytes);
   }
 
   /** Frees the bytes of the last `take`; to be called when they are written. */
