@@ -140,6 +140,8 @@ Deno.test("a mutant that no test of its file survives loading has not been kille
   assertEquals(await resultOf("test", workspaceOf(passed, passed)), "alive");
   assertEquals(await resultOf("test", workspaceOf(failed)), "wrong");
   assertEquals(await resultOf("test", workspaceOf(passed, { ...failed, isLate: true })), "wrong");
+  const slow = { success: false, output: "a rule ...'a rule' has been running\n FAILED (1m0s)" };
+  assertEquals(await resultOf("test", workspaceOf(passed, slow)), "killed");
   const unloaded = { success: false, output: "SyntaxError: Unexpected token" };
   assertEquals(await resultOf("test", workspaceOf(passed, unloaded)), "wrong");
 });

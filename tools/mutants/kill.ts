@@ -83,8 +83,9 @@ async function killByTest(mutant: Mutant, copy: Workspace): Promise<MutantResult
   const outcome = await copy.with(editsOf(mutant), () => runTest(killer, copy));
   if (outcome.isLate) return { kind: "wrong", by: "it took too long", after: null };
   if (outcome.success) return { kind: "alive", by: "nothing", after: null };
-  // A file that does not even load would be found by anything.
-  const hasRun = outcome.output.includes(" ... FAILED");
+  // A file that does not even load would be found by anything. After a minute, Deno puts a
+  // notice between the name of a test and its result.
+  const hasRun = / \.\.\. FAILED|FAILED \(\d/.test(outcome.output);
   return hasRun
     ? { kind: "killed", by, after: null }
     : { kind: "wrong", by: `it did not run: ${firstLine(outcome)}`, after: null };
