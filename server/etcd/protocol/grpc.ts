@@ -186,7 +186,9 @@ class Exchange {
   async #sendInPieces(response: Message, window?: ResponseWindow): Promise<void> {
     for (const piece of encodeInPieces(this.#route.response, response)) {
       window?.onBlocked();
-      if (piece !== null) await this.#stream.send(piece);
+      // Pieces that need not wait share a write.
+      const blocked = piece === null ? null : this.#stream.send(piece);
+      if (blocked !== null) await blocked;
       window?.onTaken();
       if (this.#stream.failure !== null) return;
       if (this.#scheduler.isSpent) await this.#scheduler.pause();
