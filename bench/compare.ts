@@ -13,7 +13,7 @@ import { idleRows } from "./compare/idle.ts";
 import { ETCD, startEtcd } from "./compare/etcd_system.ts";
 import { startRaftKv } from "./compare/raftkv_system.ts";
 import { startRedis } from "./compare/redis_system.ts";
-import { DEPLOYED, KUBERNETES, PLAIN, type Setup, SETUPS } from "./compare/setup.ts";
+import { APPLICATIONS, DEPLOYED, KUBERNETES, PLAIN, type Setup, SETUPS } from "./compare/setup.ts";
 import { clusterRows, type Field, memoryRows, type Scale } from "./compare/suite.ts";
 import { type Row, standingTo, tableOf } from "./compare/table.ts";
 import { readFlags, usageError } from "../tools/usage_error.ts";
@@ -93,13 +93,11 @@ const OUTAGES = SETUPS.map((setup): Question => ({
   rows: (field) => clusterRows(field, ["outages"]),
 }));
 
-const APPLICATIONS: Question = {
-  setup: { ...DEPLOYED, name: "applications", title: "What applications store" },
-  rows: (field, site) => applicationRows(field, { tls: { ca: site.read("ca.crt") } }),
-};
-
 const QUESTIONS: readonly Question[] = [
-  APPLICATIONS,
+  {
+    setup: APPLICATIONS,
+    rows: (field, site) => applicationRows(field, { tls: { ca: site.read("ca.crt") } }),
+  },
   ...SETUPS.map((setup): Question => ({
     setup,
     rows: (field) =>
@@ -129,11 +127,11 @@ interface Table {
 
 async function bench(): Promise<number> {
   const scale = readFlags(TASK, () => scaleOf(flags.short ? SHORT : flags.check ? CHECK : FULL));
-  const only = flags.setup ?? (flags.check ? APPLICATIONS.setup.name : undefined);
+  const only = flags.setup ?? (flags.check ? APPLICATIONS.name : undefined);
   const questions = (flags.outages ? OUTAGES : flags.stores ? STORES : QUESTIONS)
     .filter(({ setup: { name } }) => name === (only ?? name));
   if (questions.length === 0) usageError(TASK, `Cannot find the setup ${only}`);
-  if (only !== APPLICATIONS.setup.name && await versionOf("h2load") === null) {
+  if (only !== APPLICATIONS.name && await versionOf("h2load") === null) {
     console.error("Cannot run the bench: h2load is not installed (apt-get install nghttp2-client)");
     return 1;
   }

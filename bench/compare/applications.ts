@@ -2,7 +2,7 @@
 // node.
 
 import { anyOf, type Caller, callLoop } from "./call_loop.ts";
-import { cpuShareOf, watchCpu } from "./cpu_time.ts";
+import { watchCpu } from "./cpu_time.ts";
 import { type ClientTls, putCall, rangeCall } from "./grpc.ts";
 import { type Endpoint, GrpcCaller } from "./grpc_caller.ts";
 import { HttpCaller, httpRequestOf } from "./http_caller.ts";
@@ -44,6 +44,8 @@ export const SHAPES: readonly Shape[] = [
   { ...LARGE, work: "Puts of 100 KB, 4 clients", clients: 4 },
 ];
 
+const WARM_UP_SECONDS = 6;
+
 const PROTOCOLS = ["HTTP", "gRPC"] as const;
 type Protocol = typeof PROTOCOLS[number];
 
@@ -55,6 +57,7 @@ export async function* applicationRows(
   await using clusters = new AsyncDisposableStack();
   const systems: System[] = [];
   for (const start of starts) systems.push(clusters.use(await start()));
+  clusters.defer(() => systems.forEach((system) => system.setPaused?.(false)));
   const [costs, memory] = [[] as Row[], new Samples()];
   for (const shape of shapes) {
     const figures = await measureShape({ ...field, systems }, { shape, tls, memory });
@@ -81,7 +84,7 @@ async function measureShape(
     return PROTOCOLS.slice(isEtcd ? 1 : 0).map((protocol) => ({
       system,
       rows: isEtcd ? PROTOCOLS : [protocol],
-      load: loadOf(shape, { protocol, token: system.token }),
+      load: loadOf(shape, { protocol, system }),
     }));
   });
   if (shape.operation === "get") {
@@ -90,19 +93,20 @@ async function measureShape(
   for (let round = 0; round <= rounds; round++) {
     onStep(`${shape.work}, round ${round} of ${rounds}`);
     for (const { system, rows, load } of turns) {
+      using _ = running(system);
       const leader = await system.leader();
       const { url } = shape.isAtFollower ? system.nodes.find((node) => node !== leader)! : leader;
-      const ranMs = watchCpu(system);
-      // The compiler needs longer for the first load.
-      const isCold = round === 0 && shape === SHAPES[0];
-      const result = await load({ url, tls, token: system.token }, isCold ? 3 * seconds : seconds);
-      await settle(system);
+      // The compiler needs longer for the first load of a node.
+      const isCold = round === 0 && (shape === SHAPES[0] || shape.isAtFollower === true);
+      const result = await load(
+        { url, tls, token: system.token },
+        isCold ? WARM_UP_SECONDS : seconds,
+      );
       if (round === 0) continue;
-      const cpuUs = 1_000 * ranMs() / result.count;
       for (const { rate, cores, cpu } of rows.map((protocol) => figures[protocol])) {
         rate.add(system.name, result.rate);
         cores.add(system.name, result.generatorCores);
-        cpu.add(system.name, cpuUs);
+        cpu.add(system.name, result.cpuUs);
       }
       if (shape === SHAPES.at(-1)) memory.add(system.name, await memoryOf(system));
     }
@@ -115,23 +119,24 @@ function keysOf({ keys, json }: Shape): string[] {
 }
 
 /** Encodes the requests of a shape, and returns the function that sends them. */
-function loadOf(
-  shape: Shape,
-  { protocol, token }: Pick<Endpoint, "token"> & { protocol: Protocol },
-) {
+function loadOf(shape: Shape, { protocol, system }: { protocol: Protocol; system: System }) {
   const { json, clients } = shape;
   const isPut = shape.operation === "put";
-  const loop =
-    <Call>(calls: Call[], connect: (endpoint: Endpoint) => Promise<Caller<Call>>) =>
-    (endpoint: Endpoint, seconds: number) =>
-      callLoop({
+  const loop = <Call>(calls: Call[], connect: (endpoint: Endpoint) => Promise<Caller<Call>>) => {
+    return async (endpoint: Endpoint, seconds: number) => {
+      let ranMs = () => NaN;
+      const result = await callLoop({
         clients,
         inFlight: 1,
         seconds,
         connect: () => connect(endpoint),
+        onConnected: () => ranMs = watchCpu(system),
         calls: () => anyOf(calls),
       });
-  const requestOf = (key: string) => httpRequestOf({ token }, key, isPut ? json : undefined);
+      return { ...result, cpuUs: 1_000 * ranMs() / result.count };
+    };
+  };
+  const requestOf = (key: string) => httpRequestOf(system, key, isPut ? json : undefined);
   const callOf = (key: string) =>
     isPut ? putCall(key, json) : { ...rangeCall(key), responseBytesMin: json.length };
   return protocol === "HTTP"
@@ -144,6 +149,7 @@ async function fill(
   system: System,
   { shape, tls }: { shape: Shape; tls: ClientTls },
 ): Promise<void> {
+  using _ = running(system);
   const leader = await system.leader();
   using http = system.name === "etcd" ? null : await HttpCaller.connect({ url: leader.url, tls });
   for (const key of keysOf(shape)) {
@@ -151,10 +157,11 @@ async function fill(
   }
 }
 
-/** A cluster that runs for longer in a second is not idle. One node takes more for a snapshot. */
-const IDLE_MS_MAX = 150;
-
-/** Waits for the work that a load has left, such as a snapshot. It must not count for the next system. */
-async function settle(system: System): Promise<void> {
-  for (let checks = 0; checks < 150 && await cpuShareOf(system, 0.2) > IDLE_MS_MAX; checks++);
+/**
+ * Lets a system run until the end of a block. The work that a load leaves, such as a snapshot, then goes on
+ * in its own next round, as under a load without an end. It takes nothing from the other systems.
+ */
+function running(system: System): Disposable {
+  system.setPaused?.(false);
+  return { [Symbol.dispose]: () => system.setPaused?.(true) };
 }

@@ -15,6 +15,8 @@ export type Calls<Call> = Generator<Call, never, Uint8Array>;
 /** The callers of a loop. */
 export interface CallLoad<Call> extends Pick<Load, "clients" | "inFlight" | "seconds"> {
   readonly connect: () => Promise<Caller<Call>>;
+  /** Called before the first call. */
+  readonly onConnected?: () => void;
   /** Starts one caller. */
   readonly calls: () => Calls<Call>;
 }
@@ -25,11 +27,12 @@ export interface CallLoad<Call> extends Pick<Load, "clients" | "inFlight" | "sec
  * @throws if a call fails
  */
 export async function callLoop<Call>(
-  { clients, inFlight, seconds, connect, calls }: CallLoad<Call>,
+  { clients, inFlight, seconds, connect, onConnected, calls }: CallLoad<Call>,
 ): Promise<LoadResult & { readonly count: number }> {
   using owned = new DisposableStack();
   const connections: Caller<Call>[] = [];
   while (connections.length < clients) connections.push(owned.use(await connect()));
+  onConnected?.();
   const untilMs = performance.now() + seconds * 1_000;
   let count = 0;
   const callOn = async (connection: Caller<Call>, latencies: number[]) => {

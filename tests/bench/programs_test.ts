@@ -4,7 +4,7 @@ import { assert, assertEquals } from "@std/assert";
 import { applicationRows, SHAPES } from "../../bench/compare/applications.ts";
 import { ETCD, startEtcd } from "../../bench/compare/etcd_system.ts";
 import { startRaftKv } from "../../bench/compare/raftkv_system.ts";
-import { DEPLOYED } from "../../bench/compare/setup.ts";
+import { APPLICATIONS } from "../../bench/compare/setup.ts";
 import { CHECKOUT } from "../../tools/harness/checkout.ts";
 import { run } from "../../tools/harness/run.ts";
 import { Site } from "../../tools/harness/site.ts";
@@ -31,7 +31,7 @@ slow.test("Every benchmark loads, and has help", async () => {
 needs(ETCD).test("The loads of documents reach RaftKV by both protocols, and etcd", async () => {
   await using site = new Site();
   const rows = await Array.fromAsync(applicationRows({
-    starts: [startRaftKv, startEtcd].map((start) => () => start({ ...DEPLOYED, site })),
+    starts: [startRaftKv, startEtcd].map((start) => () => start({ ...APPLICATIONS, site })),
     scale: { rounds: 1, seconds: 0.1, kills: 0, memory: 0, idle: 0, imported: 0, keys: 0 },
     onStep: () => {},
   }, { tls: { ca: site.read("ca.crt") }, shapes: SHAPES.slice(-2) }));
