@@ -313,7 +313,9 @@ export class Requester {
     }
     discovery.note(endpoint, result);
     if (isOtherStore(endpoints.store, result.from ?? {})) return discarded(result);
-    if (result.kind === "failure") return result;
+    if (result.kind === "failure") {
+      return history.slot ? { kind: "failure", failure: inSession(result.failure) } : result;
+    }
     if (history.request === "read") this.#demandOneCluster("not_applied");
     if (call.check(result.body)) {
       this.#noteRevision(revisionIn(result.body));
@@ -354,6 +356,15 @@ function discarded(result: AttemptResult): Attempted<never> {
   if (result.kind === "success" && isStream(result.body)) result.body.cancel().catch(() => {});
   const outcome = result.kind === "success" ? "unknown" : outcomeOf(result.failure);
   return { kind: "failure", failure: otherStore(outcome) };
+}
+
+/**
+ * Returns a failure as it counts in a session. The client uses each number once, so a reused one proves that
+ * the session is another client's: its own was in a store that no id tells from this one.
+ */
+function inSession(failure: AttemptFailure): AttemptFailure {
+  if (failure.kind !== "responded" || failure.code !== "idempotency_key_reused") return failure;
+  return { ...failure, code: "session_expired", message: STORE_REPLACED.message };
 }
 
 function withKey<T>(call: Call<T>, slot: SessionSlot | undefined): Call<T> {

@@ -156,6 +156,16 @@ Deno.test("a session that expired before the first attempt is replaced", () =>
     assertEquals(cluster.applied.length, 2);
   }));
 
+Deno.test("a client leaves a session in which another has used its number", () =>
+  during({}, async ({ cluster, time, kv }) => {
+    await time.run(kv.put("x", 1));
+    const faults = [failure("idempotency_key_reused")];
+    cluster.fault = ({ method }) => method === "PUT" ? faults.shift() ?? null : null;
+    await time.run(kv.put("x", 2));
+    assertEquals(writesOf(cluster).map((each) => each.idempotencyKey), ["s1/1", "s1/2", "s2/1"]);
+    assertEquals(cluster.applied.length, 2);
+  }));
+
 Deno.test("a session that expired after a lost answer leaves the outcome unknown", () =>
   during({}, async ({ cluster, time, kv }) => {
     await time.run(kv.put("x", 1));

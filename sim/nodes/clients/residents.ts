@@ -124,7 +124,6 @@ export class Residents {
         !user.hasBegunRight || seenMs > write.startMs - STRAY_MEMORY_MS
       );
       if (result.code === "different_clusters" && (seesStray || user.seesUnknownStore())) return;
-      if (result.code === "idempotency_key_reused" && site.hasLookalikeLogs) return;
       if (result.code === "quota_exceeded") user.refusedMs = write.startMs;
       return judgeError(site, result, { who: user.name, rule: "oneStore" });
     }

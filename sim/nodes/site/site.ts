@@ -40,7 +40,6 @@ export class Site {
   readonly freeAddresses: string[] = [];
   /** The processes that have run on a stray directory. */
   readonly #strays = new Set<NodeRun>();
-  readonly #firstStore: Store;
   readonly #dice: Dice;
   #machineCount = 0;
   #addresses = 0;
@@ -56,7 +55,7 @@ export class Site {
     this.network = new Network(world, plan.latencyMs);
     this.flags = sharedFlags(plan);
     for (let count = 0; count < plan.founders; count++) this.members.add(this.addMachine());
-    this.store = this.#firstStore = this.found();
+    this.store = this.found();
     if (plan.founders === 1) this.store.soleFounderUrl = this.list[0]!.url;
     world.onStep = () => this.#observe();
   }
@@ -96,16 +95,6 @@ export class Site {
     return [...this.members].every(({ run }) =>
       (run?.node?.service.clusterVersion ?? 0) >= STATE_VERSIONS.logHistory
     );
-  }
-
-  /** Whether clients may have met two logs that no id tells apart. */
-  get hasLookalikeLogs(): boolean {
-    const lacksId = ({ node, status }: NodeRun) =>
-      status!.lastIndex > 0 && node!.service.clusterVersion < STATE_VERSIONS.storeId;
-    const hasSecondStore = this.store !== this.#firstStore || this.#strays.size > 0;
-    const isHeldBack = (this.plan.versionMax ?? Infinity) < STATE_VERSIONS.storeId;
-    return this.store.isBreached || this.#strays.values().some(lacksId) ||
-      (hasSecondStore && isHeldBack);
   }
 
   /** The machines whose node runs on a stray directory. */
