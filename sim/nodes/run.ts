@@ -14,7 +14,7 @@ import { type Disaster, DISASTERS } from "./operator/disasters.ts";
 import { BREACHES } from "./operator/breaches.ts";
 import { BULK_PROCEDURES } from "./operator/bulk_changes.ts";
 import { FLIPPED_BIT } from "./operator/flipped_bit.ts";
-import { MAINTENANCE_PROCEDURES } from "./operator/maintenance.ts";
+import { deleteBallast, MAINTENANCE_PROCEDURES } from "./operator/maintenance.ts";
 import { MEMBER_PROCEDURES } from "./operator/members.ts";
 import { MISTAKES } from "./operator/mistakes.ts";
 import { CATCH_UP_MS_MAX, SLOW_CATCH_UP } from "./operator/slow_catch_up.ts";
@@ -109,6 +109,8 @@ class Run {
     await this.#storm.finish("inspection", async (job) => {
       const after = await readWrittenOnce(job);
       checkRestored(this.#world, { before, after, revision });
+      // The backup may be from a time at which the store was full.
+      if (this.#site.plan.faults.includes("quota")) await deleteBallast(job);
     });
     await this.#residents.checkFollowing();
     this.#residents.isBusy = false;

@@ -26,8 +26,6 @@ interface Resident {
   /** Whether it has got a response before it met any stray node, and so began with the right store. */
   hasBegunRight?: boolean;
   last: Write | null;
-  /** The start of its last write that a full store has refused. */
-  refusedMs?: number;
 }
 
 /** One real client for each transport. */
@@ -66,8 +64,8 @@ export class Residents {
     const { world, members } = this.#site;
     const startMs = world.nowMs;
     const stuck = () =>
-      this.#present.values().find(({ program, last, refusedMs = 0 }) =>
-        Math.max(last?.startMs ?? 0, refusedMs) < startMs &&
+      this.#present.values().find(({ program, last }) =>
+        (last?.startMs ?? 0) < startMs &&
         [...members].some(({ url }) => program.endpoints.includes(url))
       );
     if (await world.until(() => stuck() === undefined, FOLLOW_MS_MAX)) {
@@ -124,7 +122,6 @@ export class Residents {
         !user.hasBegunRight || seenMs > write.startMs - STRAY_MEMORY_MS
       );
       if (result.code === "different_clusters" && (seesStray || user.seesUnknownStore())) return;
-      if (result.code === "quota_exceeded") user.refusedMs = write.startMs;
       return judgeError(site, result, { who: user.name, rule: "oneStore" });
     }
     site.world.note(`${user.name} put ${key}: ${result.revision}`);

@@ -59,10 +59,7 @@ export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
       if (dice.chance(0.5)) await addSmallHost(job);
       await fill(job, Infinity);
       await job.pause(100, 3_000);
-      await job.retry(
-        "the deletion of the ballast",
-        () => operator.command((kv) => kv.deletePrefix(BALLAST)),
-      );
+      await deleteBallast(job);
       await job.retry(
         "a large write after the deletion",
         () => operator.command((kv) => kv.put("large", BALLAST_VALUE)),
@@ -106,6 +103,12 @@ const BACKUP_MS_MAX = 5_000;
 const BALLAST = "ballast/";
 const BALLAST_VALUE = "x".repeat(100_000);
 const SMALL_QUOTA_BYTES = 1_048_576;
+
+/** Makes room in a full store, as its refusal advises. */
+export async function deleteBallast(job: Job): Promise<void> {
+  const remove = () => job.operator.command((kv) => kv.deletePrefix(BALLAST));
+  await job.retry("the deletion of the ballast", remove);
+}
 
 /** Writes ballast until the store refuses it, or has more than `sizeBytes` of it. */
 async function fill(job: Job, sizeBytes: number): Promise<void> {
