@@ -35,6 +35,8 @@ export const MISTAKES: readonly Procedure[] = [
       const { site, dice } = job;
       const backup = await saveBackup(job);
       await site.turn();
+      const isFounded = () => ![...site.members].some(isEmptyFounder);
+      if (!isFounded()) await job.until("the first entries at each founder", isFounded);
       const machine = job.take("lose");
       if (machine === undefined) return;
       await shutDown(job, machine);
@@ -156,4 +158,10 @@ async function startUnheard(job: Job, founder: Machine): Promise<void> {
   });
   site.network.cuts.delete(firewall);
   if (dice.chance(0.5)) await checkMajority(operator, dice);
+}
+
+/** Whether a member knows the others only from its settings. It cannot tell itself from an emptied one. */
+function isEmptyFounder({ isStray, configuration }: Machine): boolean {
+  if (isStray || configuration === null) return false;
+  return configuration.members.every(({ incarnation }) => incarnation === undefined);
 }
