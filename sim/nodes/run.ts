@@ -97,8 +97,8 @@ class Run {
     for (const { name, run } of this.#storm.planned([SLOW_CATCH_UP])) {
       await this.#storm.finish(name, run, { afterMs: CATCH_UP_MS_MAX });
     }
-    for (const { name, run } of this.#storm.planned(LAST_PROCEDURES)) {
-      await this.#storm.finish(name, run);
+    for (const { name, run, pausesMs = 0 } of this.#storm.planned(LAST_PROCEDURES)) {
+      await this.#storm.finish(name, run, { afterMs: pausesMs });
     }
   }
 

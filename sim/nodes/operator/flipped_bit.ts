@@ -18,6 +18,7 @@ export const FLIPPED_BIT: Procedure = {
   name: "flipped-bit",
   what: "at the end, a bit of a stored value flips in the memory of a member",
   share: 0.12,
+  pausesMs: 2 * ROTATION_MS + FINDING_MS_MAX + FINDING_MS_MAX / 3,
   async run(job) {
     const { site, operator, dice } = job;
     await job.retry("a write", () => operator.command((kv) => kv.put(KEY, 100)));

@@ -16,6 +16,8 @@ import { Process } from "../world/process.ts";
 
 /** A procedure of the manual. */
 export interface Procedure extends Happening {
+  /** The sum of its own fixed pauses, which do not count against its time limit. */
+  readonly pausesMs?: number;
   /** Carries it out. It does nothing if the cluster is in no state for it. */
   run(job: Job): Promise<void>;
 }
