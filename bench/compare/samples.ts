@@ -18,7 +18,8 @@ export class Samples {
   /** Returns them as a row, with the cores that load generators used, if any did. */
   row({ work, unit }: Pick<Row, "work" | "unit">, cores = new Samples()): Row {
     const generatorCores = cores.#each((figures) => spreadOf(figures).median);
-    return { work, unit, figures: this.#each(spreadOf), generatorCores };
+    const rounds = this.#each((figures) => figures);
+    return { work, unit, figures: this.#each(spreadOf), rounds, generatorCores };
   }
 
   #each<T>(summary: (figures: readonly number[]) => T): BySystem<T> {

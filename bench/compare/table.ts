@@ -9,6 +9,8 @@ export interface Row {
   readonly unit: string;
   /** Medians and ranges; a column without an entry was not measured. */
   readonly figures: BySystem<Spread>;
+  /** The figure of each round, in their order. */
+  readonly rounds: BySystem<readonly number[]>;
   /** Medians of the cores that the load generators used; empty if there was no load. */
   readonly generatorCores: BySystem<number>;
 }
@@ -19,19 +21,24 @@ export function ratioTo(column: SystemName, { figures }: Row): number | null {
   return own === undefined || other === undefined ? null : own.median / other.median;
 }
 
-/** A smaller difference of the medians is a tie. */
+/** A smaller difference in a round decides nothing. */
 const TIE_SHARE = 0.05;
 
 /**
- * Compares RaftKV with another column; null if either is absent. It is a tie unless every round of one
- * beats every round of the other, and the medians differ by more than 5%.
+ * Compares RaftKV with another column; null if either is absent. It is a tie unless one of them wins every
+ * round by more than 5%. Only figures of one round are compared, since the speed of a shared host drifts.
  */
-export function standingTo(column: SystemName, row: Row): "ahead" | "tie" | "behind" | null {
-  const [own, other] = [row.figures.RaftKV, row.figures[column]];
+export function standingTo(
+  column: SystemName,
+  { rounds, unit }: Row,
+): "ahead" | "tie" | "behind" | null {
+  const [own, other] = [rounds.RaftKV, rounds[column]];
   if (own === undefined || other === undefined) return null;
-  const overlap = own.min <= other.max && other.min <= own.max;
-  if (overlap || Math.abs(own.median / other.median - 1) <= TIE_SHARE) return "tie";
-  return (own.median > other.median) === (row.unit === "1/s") ? "ahead" : "behind";
+  const gains = own.slice(0, other.length).map((figure, round) =>
+    (figure / other[round]! - 1) * (unit === "1/s" ? 1 : -1)
+  );
+  if (gains.every((gain) => gain > TIE_SHARE)) return "ahead";
+  return gains.every((gain) => gain < -TIE_SHARE) ? "behind" : "tie";
 }
 
 const COLUMNS: readonly SystemName[] = ["RaftKV", "Baseline", "etcd", "Redis"];

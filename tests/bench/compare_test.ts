@@ -12,6 +12,7 @@ const ROW: Row = {
     RaftKV: { median: 300, min: 200, max: 400 },
     etcd: { median: 100, min: 90, max: 110 },
   },
+  rounds: {},
   generatorCores: {},
 };
 
@@ -34,6 +35,7 @@ Deno.test("Samples become a row with the spread of each column", () => {
       RaftKV: { median: 300, min: 200, max: 400 },
       Redis: { median: 900, min: 900, max: 900 },
     },
+    rounds: { RaftKV: [200, 300, 400], Redis: [900] },
     generatorCores: { RaftKV: 0.25 },
   });
 });
@@ -62,12 +64,13 @@ Deno.test("Figures have three significant digits", () => {
   assertEquals(figures, ["16,200", "0.568", "28", "∞", ""]);
 });
 
-Deno.test("A difference within the rounds, or of 5% at most, is a tie", () => {
+Deno.test("It is a tie unless one system wins every round by more than 5%", () => {
   const standing = (unit: string, own: number[], baseline: number[]) => {
-    const figures = { RaftKV: spreadOf(own), Baseline: spreadOf(baseline) };
-    return standingTo("Baseline", { ...ROW, unit, figures });
+    const rounds = { RaftKV: own, Baseline: baseline };
+    return standingTo("Baseline", { ...ROW, unit, rounds });
   };
-  assertEquals(standing("1/s", [70, 80, 101], [100, 110, 120]), "tie");
+  assertEquals(standing("1/s", [70, 80, 121], [100, 110, 120]), "tie");
+  assertEquals(standing("1/s", [120, 240], [100, 200]), "ahead");
   assertEquals(standing("1/s", [96, 97], [100, 101]), "tie");
   assertEquals(standing("1/s", [93, 94], [100, 101]), "behind");
   assertEquals(standing("µs", [93, 94], [100, 101]), "ahead");
