@@ -2,7 +2,7 @@
 // node.
 
 import { anyOf, type Caller, callLoop } from "./call_loop.ts";
-import { watchCpu } from "./cpu_time.ts";
+import { cpuShareOf, watchCpu } from "./cpu_time.ts";
 import { type ClientTls, putCall, rangeCall } from "./grpc.ts";
 import { type Endpoint, GrpcCaller } from "./grpc_caller.ts";
 import { HttpCaller, httpRequestOf } from "./http_caller.ts";
@@ -57,7 +57,6 @@ export async function* applicationRows(
   await using clusters = new AsyncDisposableStack();
   const systems: System[] = [];
   for (const start of starts) systems.push(clusters.use(await start()));
-  clusters.defer(() => systems.forEach((system) => system.setPaused?.(false)));
   const [costs, memory] = [[] as Row[], new Samples()];
   for (const shape of shapes) {
     const figures = await measureShape({ ...field, systems }, { shape, tls, memory });
@@ -92,8 +91,9 @@ async function measureShape(
   }
   for (let round = 0; round <= rounds; round++) {
     onStep(`${shape.work}, round ${round} of ${rounds}`);
-    for (const { system, rows, load } of turns) {
-      using _ = running(system);
+    // Each system follows the other as often, and so meets as much of the work that it leaves.
+    for (const { system, rows, load } of round % 2 === 0 ? turns : turns.toReversed()) {
+      if (system.name === "etcd" && round > 0) await settle(systems);
       const leader = await system.leader();
       const { url } = shape.isAtFollower ? system.nodes.find((node) => node !== leader)! : leader;
       // The compiler needs longer for the first load of a node.
@@ -149,7 +149,6 @@ async function fill(
   system: System,
   { shape, tls }: { shape: Shape; tls: ClientTls },
 ): Promise<void> {
-  using _ = running(system);
   const leader = await system.leader();
   using http = system.name === "etcd" ? null : await HttpCaller.connect({ url: leader.url, tls });
   for (const key of keysOf(shape)) {
@@ -157,11 +156,17 @@ async function fill(
   }
 }
 
+/** A cluster that runs for longer in a second is not idle. One node takes more for a snapshot. */
+const IDLE_MS_MAX = 150;
+const SETTLE_CHECKS_MAX = 150;
+
 /**
- * Lets a system run until the end of a block. The work that a load leaves, such as a snapshot, then goes on
- * in its own next round, as under a load without an end. It takes nothing from the other systems.
+ * Waits for the snapshots that RaftKV's loads have begun, so that they take no time from etcd. To stop the
+ * processes instead would leave their periodic work to their next round.
  */
-function running(system: System): Disposable {
-  system.setPaused?.(false);
-  return { [Symbol.dispose]: () => system.setPaused?.(true) };
+async function settle(systems: readonly System[]): Promise<void> {
+  for (let checks = 0; checks < SETTLE_CHECKS_MAX; checks++) {
+    const shares = await Promise.all(systems.map((system) => cpuShareOf(system, 0.2)));
+    if (Math.max(...shares) <= IDLE_MS_MAX) return;
+  }
 }

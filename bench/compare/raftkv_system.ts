@@ -3,7 +3,6 @@
 
 import { V8_FLAGS } from "../../cli/program.ts";
 import { writeBundle } from "../../tools/bundle.ts";
-import { electionTimeout } from "../../tools/harness/cluster.ts";
 import type { Place } from "../../tools/harness/network.ts";
 import { NodeProcess } from "../../tools/harness/node_process.ts";
 import { ProcessCluster } from "../../tools/harness/process_cluster.ts";
@@ -31,7 +30,6 @@ export function startRaftKv(deployment: Deployment, build: Build = {}): Promise<
 }
 
 const BUNDLE = "raftkv.js";
-const STEADY = electionTimeout(600_000);
 const RUN = ["run", "-qA", "--no-config", `--v8-flags=${V8_FLAGS}`];
 
 /** A cluster of RaftKV. */
@@ -79,26 +77,10 @@ export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
     else await Deno.copyFile(this.#baseline, this.path(BUNDLE));
     // Deno takes 50 MiB more at the first start of a program, until it has cached its analysis.
     await runOrThrow(Deno.execPath(), [...RUN, this.path(BUNDLE), "--version"]);
-    await (this.#deployment.isSteady ? this.#startSteady() : super.startNodes());
+    await super.startNodes();
     const leader = await this.leader();
     if (isSecure) await this.#useTokenOf(leader);
     if (hasClientCertificates) await this.#bindCertificate(leader);
-  }
-
-  /** One node wins the first election with the default timeout. Its end starts the second at once. */
-  async #startSteady(): Promise<void> {
-    const first = this.nodes[0]!;
-    for (const node of this.nodes) node.start(node === first ? [] : STEADY);
-    await this.leader();
-    await first.kill();
-    first.start(STEADY);
-  }
-
-  setPaused(isPaused: boolean): void {
-    for (const node of this.nodes) {
-      if (isPaused) node.pause();
-      else node.resume();
-    }
   }
 
   /** Creates the token of the loads. */
@@ -218,8 +200,8 @@ class RaftKvNode extends NodeProcess implements SystemNode {
     this.#client = client;
   }
 
-  start(flags: readonly string[] = []): void {
-    this.spawn(Deno.execPath(), [...this.#args, ...flags]);
+  start(): void {
+    this.spawn(Deno.execPath(), this.#args);
   }
 
   /** Whether a linearizable read succeeds, for which it must have caught up. */

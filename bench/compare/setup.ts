@@ -12,8 +12,6 @@ export interface Setup {
   readonly isSecure: boolean;
   /** Whether etcd requires a certificate of its clients. RaftKV then binds that to a role. */
   readonly hasClientCertificates?: boolean;
-  /** Whether RaftKV has so long an election timeout that a pause of all nodes leaves it its leader. */
-  readonly isSteady?: boolean;
   /** The time that a message takes from one node to another, beyond that of loopback. */
   readonly delayMs: number;
 }
@@ -31,7 +29,6 @@ export const APPLICATIONS: Setup = {
   ...DEPLOYED,
   name: "applications",
   title: "What applications store",
-  isSteady: true,
 };
 
 /** The setup that Redis has, too. */

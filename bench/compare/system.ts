@@ -36,8 +36,6 @@ export interface System extends AsyncDisposable {
   leader(): Promise<SystemNode>;
   /** Loads the leader. */
   load(load: Load): Promise<LoadResult>;
-  /** Stops all its processes, or lets them go on; absent if it does no work after a load. */
-  setPaused?(isPaused: boolean): void;
   /** Returns how many new connections the leader serves in a second. */
   connect?(): Promise<number>;
   /** Returns the milliseconds from a write until the last of so many watches has it. */
