@@ -102,14 +102,13 @@ export function readRecord(reader: ByteReader): KvRecord {
   const createRevision = reader.varint();
   const modRevision = reader.varint();
   const version = reader.varint();
-  const lease = reader.varint();
+  const lease = readLease(reader);
   const value = readValue(reader, ETCD_LIMITS.valueBytesMax);
   if (version === 0) reader.fail("Record was never written");
   // One write at most for each revision from the first to the last.
   if (modRevision - createRevision < version - 1) {
     reader.fail("Version exceeds the number of revisions");
   }
-  const record = { key, value, encoding, createRevision, modRevision, version };
-  const leased = lease === 0 ? record : { ...record, lease };
-  return leaseAlias === undefined ? leased : { ...leased, leaseAlias };
+  const record = { key, value, encoding, createRevision, modRevision, version, ...lease };
+  return leaseAlias === undefined ? record : { ...record, leaseAlias };
 }
