@@ -4,6 +4,7 @@
 // ignored. A body that is announced as too large gets 413 instead of `100 Continue`.
 
 import { ApiError } from "@raftkv/core/api";
+import { freeBytes } from "@raftkv/core/internal";
 import { cancelBody, failureResponse, type HttpResponse } from "../message.ts";
 import { type Reservation, UNRESERVED_BYTES } from "../../flow/mod.ts";
 import { type Connection, type ConnectionOptions, end, writeAll } from "../connection.ts";
@@ -81,7 +82,7 @@ export class Http1Connection implements Connection {
         return next;
       }
       if (!await this.#respond(next)) break;
-      this.#writer.adopt(next.body);
+      freeBytes(next.body);
       // V8 keeps the request in this suspended function for as long as the connection is idle.
       next.body = NO_BYTES;
       // Reads and writes that need not wait would keep the event loop from all other work.

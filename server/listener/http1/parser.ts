@@ -31,6 +31,7 @@ export class Http1Parser {
   #head: Head | null = null;
   /** The part of the body that has arrived, if it did not arrive with the head. */
   #body: Http1Body | null = null;
+  /** Whether the last space is in the body. A body may begin while a read into the input is pending. */
   #readsIntoBody = false;
   #expectsContinue = false;
   /** The headers of the last request as text, since most clients repeat them; null before the first. */

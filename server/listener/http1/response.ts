@@ -59,7 +59,7 @@ export class ResponseWriter {
       this.#text += `${head}${length}\r\n`;
       if (body === null || isHead) return;
       this.addBytes(body);
-      this.adopt(body);
+      this.#owned.push(body);
     }
   }
 
@@ -93,13 +93,8 @@ export class ResponseWriter {
     if (parts.length <= 1 || sizeBytesOf(parts) > JOINED_BYTES_MAX) return parts;
     const joined = joinParts(parts);
     this.release();
-    this.adopt(joined);
+    this.#owned.push(joined);
     return [joined];
-  }
-
-  /** Takes bytes that are needed only until the present responses are written. */
-  adopt(bytes: Uint8Array): void {
-    this.#owned.push(bytes);
   }
 
   /** Frees the bytes of the last `take`; to be called when they are written. */
