@@ -41,6 +41,8 @@ export interface NodeApi<Service> {
 export interface Replicated<Result, Service extends NodeService<Result>> extends LogChecks {
   /** The machine without any state; the node restores its snapshot. */
   readonly machine: StateMachine<Result>;
+  /** Whether the node may free the slices of its snapshots. Those of a program's machine are the program's. */
+  readonly freesSnapshots?: boolean;
   /** Creates the API in front of the replica. */
   readonly createApi: (options: NodeServiceOptions<Result>) => NodeApi<Service>;
 }
