@@ -43,6 +43,7 @@ export class Scheduler {
   #leftMs = BUDGET_MS;
   /** The time at which the running slice spends the budget. */
   #endMs = -Infinity;
+  #extraMs = 0;
 
   /** Creates a scheduler without work. */
   constructor(loop: EventLoop) {
@@ -52,6 +53,11 @@ export class Scheduler {
   /** Whether long work must pause before it goes on. Outside a slice it must. */
   get isSpent(): boolean {
     return this.#loop.nowMs() >= this.#endMs;
+  }
+
+  /** Lets the running slice overdraw the budget by this time without a longer rest. */
+  extend(extraMs: number): void {
+    this.#extraMs = extraMs;
   }
 
   /** Queues a slice. The slice includes the microtasks that the callback causes. */
@@ -85,6 +91,7 @@ export class Scheduler {
     const other = this.#lastLane === "bulk" ? "prompt" : "bulk";
     if (this.#lanes[other].length > 0) this.#lastLane = other;
     this.#endMs = this.#loop.nowMs() + this.#leftMs;
+    this.#extraMs = 0;
     this.#loop.afterMicrotasks(this.#endSlice);
     this.#lanes[this.#lastLane].shift()!();
   }
@@ -93,7 +100,8 @@ export class Scheduler {
     this.#leftMs = this.#endMs - this.#loop.nowMs();
     this.#endMs = -Infinity;
     if (this.#leftMs <= 0) {
-      this.#loop.afterPoll(this.#beginTurn, Math.min(-this.#leftMs, REST_MS_MAX));
+      const overdrawnMs = Math.max(0, -this.#leftMs - this.#extraMs);
+      this.#loop.afterPoll(this.#beginTurn, Math.min(overdrawnMs, REST_MS_MAX));
       this.#leftMs = BUDGET_MS;
     } else if (--this.#turnSlices > 0) this.#beginSlice();
     else this.#loop.afterTurn(this.#beginTurn);

@@ -2,7 +2,7 @@
 
 import { DecodeError } from "@raftkv/core/codec";
 import type { StateRestorer } from "@raftkv/core/replica";
-import type { Directory } from "../vfs/vfs.ts";
+import type { Directory, File } from "../vfs/vfs.ts";
 
 /** The bytes that are decoded between two pauses. They take a few milliseconds. */
 export const LOADED_BYTES = 262_144;
@@ -18,15 +18,15 @@ export async function loadSnapshot(
   },
 ): Promise<DecodeError | null> {
   const file = await directory.open(name, "read");
+  let ahead = readSlice(file, headerBytes);
   try {
     for (let offsetBytes = headerBytes;;) {
-      // A restorer may keep its slices.
-      const slice = new Uint8Array(LOADED_BYTES);
-      const count = await file.readAt(offsetBytes, slice);
-      if (count === 0) break;
-      offsetBytes += count;
+      const slice = await ahead;
+      if (slice.length === 0) break;
       await pause?.();
-      restorer.push(slice.subarray(0, count));
+      // The next slice is read while this one is decoded.
+      ahead = readSlice(file, offsetBytes += slice.length);
+      restorer.push(slice);
     }
     restorer.finish();
     return null;
@@ -34,6 +34,12 @@ export async function loadSnapshot(
     if (error instanceof DecodeError) return error;
     throw error;
   } finally {
-    file.close();
+    await ahead.finally(() => file.close());
   }
+}
+
+/** Reads into new memory, since a restorer may keep its slices. */
+async function readSlice(file: File, offsetBytes: number): Promise<Uint8Array> {
+  const slice = new Uint8Array(LOADED_BYTES);
+  return slice.subarray(0, await file.readAt(offsetBytes, slice));
 }

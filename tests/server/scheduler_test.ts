@@ -9,7 +9,7 @@ import { hostWithClock } from "../support/host.ts";
 const { scheduler } = systemHost;
 
 /** Runs a slice for each letter, capitals in the prompt lane. Returns their order, with `|` for a poll. */
-function traceOf(slices: string, eachMs: number): string {
+function traceOf(slices: string, eachMs: number, extraMsOf: Record<string, number> = {}): string {
   let [nowMs, trace] = [0, ""];
   const due: (() => void)[] = [];
   const later = (callback: () => void) => void due.push(callback);
@@ -25,6 +25,7 @@ function traceOf(slices: string, eachMs: number): string {
   for (const name of slices) {
     subject.defer(() => {
       assert(!subject.isSpent);
+      if (name in extraMsOf) subject.extend(extraMsOf[name]!);
       trace += name;
       nowMs += eachMs;
     }, name < "a" ? "prompt" : "bulk");
@@ -40,6 +41,10 @@ Deno.test("all slices share one budget between two polls", () => {
 
 Deno.test("a slice that overdraws the budget is followed by a rest", () => {
   assertEquals(traceOf("ab", BUDGET_MS + 2), "a|..b|..");
+});
+
+Deno.test("an extended slice is followed by a poll, and by a rest for what it took beyond that", () => {
+  assertEquals(traceOf("abc", BUDGET_MS + 2, { a: 5, b: 1 }), "a|b|.c|..");
 });
 
 Deno.test("the lanes take turns", () => {

@@ -82,6 +82,15 @@ Deno.test("a node without a record has no state, and records none, until it has 
   assertEquals([harness.end(waiting), harness.recorded], ["has_state", [4]]);
 });
 
+Deno.test("a snapshot that is due during the replay begins at its end", () => {
+  const lastApplied = position([5, 3]);
+  const harness = new ReplicaHarness({ term: 3, log: LOG, lastApplied, snapshotLogBytesMin: 1 });
+  harness.isBusy = true;
+  for (const _ of LOG) harness.drain();
+  const saved = harness.tasks.filter((task) => task.kind === "save_snapshot");
+  assertEquals(saved.map(({ point }) => point.last), [lastApplied]);
+});
+
 Deno.test("a request that waits for other nodes leaves its client time to ask one of them", () => {
   const harness = new ReplicaHarness({ term: 3, log: LOG, lastApplied: null }).linked();
   const [short, long] = [harness.awaitState(1_000), harness.awaitState(60_000)];
