@@ -15,7 +15,7 @@ import { type Message, type MessageType, PIECE_BYTES, typeOf } from "./message_t
 import type { EmptyResponse } from "./messages.ts";
 import { type Method, type MethodName, METHODS } from "./methods.ts";
 import { decode, encode, encodeInPieces } from "./protobuf.ts";
-import { windowOf } from "./response_window.ts";
+import { isQuickToEncode, windowOf } from "./response_window.ts";
 import { GrpcError, httpStatusOf, STATUS } from "./status.ts";
 import type { Scheduler } from "../../scheduler.ts";
 
@@ -184,6 +184,8 @@ class Exchange {
   }
 
   async #sendInPieces(response: Message, window?: ResponseWindow): Promise<void> {
+    // The responses of a stream follow each other, so each of them must pause.
+    const isQuick = this.#route.kind === "unary" && isQuickToEncode(this.#route.response, response);
     for (const piece of encodeInPieces(this.#route.response, response)) {
       window?.onBlocked();
       // Pieces that need not wait share a write.
@@ -191,7 +193,7 @@ class Exchange {
       if (blocked !== null) await blocked;
       window?.onTaken();
       if (this.#stream.failure !== null) return;
-      if (this.#scheduler.isSpent) await this.#scheduler.pause();
+      if (!isQuick && this.#scheduler.isSpent) await this.#scheduler.pause();
     }
   }
 

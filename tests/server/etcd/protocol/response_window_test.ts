@@ -1,0 +1,15 @@
+import { assertEquals } from "@std/assert";
+import { typeOf } from "../../../../server/etcd/protocol/message_type.ts";
+import { PagedList } from "../../../../server/etcd/protocol/paged_list.ts";
+import { isQuickToEncode } from "../../../../server/etcd/protocol/response_window.ts";
+
+const records = (length: number, valueBytes: number) =>
+  Array.from({ length }, () => ({ key: "a", value: new Uint8Array(valueBytes) }));
+
+Deno.test("only a few values that fit a window are encoded without a pause", () => {
+  const isQuick = (kvs: unknown) => isQuickToEncode(typeOf("RangeResponse"), { kvs });
+  assertEquals(isQuick(records(1, 100_000)), true);
+  assertEquals(isQuick(records(2, 100_000)), false);
+  assertEquals(isQuick(records(1_000, 100)), false);
+  assertEquals(isQuick(new PagedList(() => [records(1, 1)], 1)), false);
+});
