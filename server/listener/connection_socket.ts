@@ -5,7 +5,7 @@ import { Duplex } from "node:stream";
 import { freeBytes } from "@raftkv/core/internal";
 import { type Reservation, UNRESERVED_BYTES } from "../flow/mod.ts";
 import { type Connection, type ConnectionOptions, end, writeAll } from "./connection.ts";
-import { JOINED_BYTES_MAX, joinParts } from "./joined_parts.ts";
+import { joinParts, runsToJoin } from "./joined_parts.ts";
 import { ReadBuffer } from "./read_buffer.ts";
 import type { ByteStream } from "../host/host.ts";
 
@@ -98,16 +98,10 @@ export class ConnectionSocket extends Duplex implements Connection {
 
   /** Joins small parts, so that one write takes them. To copy a large one costs more than a write. */
   async #writeParts(parts: readonly Uint8Array[]): Promise<void> {
-    let small: Uint8Array[] = [];
-    for (const part of parts) {
-      if (part.length <= JOINED_BYTES_MAX) small.push(part);
-      else {
-        if (small.length > 0) await this.#writeJoined(small);
-        await writeAll(this.#stream, part);
-        small = [];
-      }
+    for (const run of runsToJoin(parts)) {
+      if (run.length === 1) await writeAll(this.#stream, run[0]!);
+      else await this.#writeJoined(run);
     }
-    if (small.length > 0) await this.#writeJoined(small);
   }
 
   #writeJoined(parts: readonly Uint8Array[]): Promise<void> {

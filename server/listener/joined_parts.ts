@@ -11,6 +11,21 @@ export function sizeBytesOf(parts: readonly Uint8Array[]): number {
   return parts.reduce((sum, { length }) => sum + length, 0);
 }
 
+/** Splits parts into runs of at most {@linkcode JOINED_BYTES_MAX}. A larger part is a run of its own. */
+export function runsToJoin(parts: readonly Uint8Array[]): Uint8Array[][] {
+  const runs: Uint8Array[][] = [];
+  let runBytes = Infinity;
+  for (const part of parts) {
+    runBytes += part.length;
+    if (runBytes <= JOINED_BYTES_MAX) runs.at(-1)!.push(part);
+    else {
+      runs.push([part]);
+      runBytes = part.length;
+    }
+  }
+  return runs;
+}
+
 /** Returns a copy of all parts, which the caller may free. */
 export function joinParts(parts: readonly Uint8Array[]): Uint8Array {
   const whole = joined.keep(joined.reserve(sizeBytesOf(parts)));
