@@ -21,6 +21,8 @@ export interface Shape {
   readonly keys: number;
   readonly clients: number;
   readonly isAtFollower?: boolean;
+  /** The fewest requests that a system gets before the first round. */
+  readonly warmUpRequests?: number;
 }
 
 /** Returns a list of small objects, of about this size. */
@@ -34,17 +36,24 @@ const SMALL = { operation: "put", json: JSON.stringify(VALUE), keys: KEYS } as c
 const MEDIUM = { operation: "put", json: documentOf(4_096), keys: 1_000 } as const;
 const LARGE = { operation: "put", json: documentOf(100_000), keys: 100 } as const;
 
-/** The loads, in their order. */
+/**
+ * The loads, in their order. The first load of a node warms up its compiler. The last one fills the history
+ * first: until then, the faster system takes more memory.
+ */
 export const SHAPES: readonly Shape[] = [
-  { ...SMALL, work: "Small puts, 64 clients", clients: 64 },
-  { ...SMALL, work: "Small puts at a follower, 64 clients", clients: 64, isAtFollower: true },
+  { ...SMALL, work: "Small puts, 64 clients", clients: 64, warmUpRequests: 60_000 },
+  {
+    ...SMALL,
+    work: "Small puts at a follower, 64 clients",
+    clients: 64,
+    isAtFollower: true,
+    warmUpRequests: 40_000,
+  },
   { ...SMALL, work: "Small puts, 4 clients", clients: 4 },
   { ...MEDIUM, work: "Puts of 4 KB, 16 clients", clients: 16 },
   { ...LARGE, work: "Gets of 100 KB, 4 clients", clients: 4, operation: "get" },
-  { ...LARGE, work: "Puts of 100 KB, 4 clients", clients: 4 },
+  { ...LARGE, work: "Puts of 100 KB, 4 clients", clients: 4, warmUpRequests: 4_000 },
 ];
-
-const WARM_UP_SECONDS = 6;
 
 const PROTOCOLS = ["HTTP", "gRPC"] as const;
 type Protocol = typeof PROTOCOLS[number];
@@ -57,26 +66,27 @@ export async function* applicationRows(
   await using clusters = new AsyncDisposableStack();
   const systems: System[] = [];
   for (const start of starts) systems.push(clusters.use(await start()));
-  const [costs, memory] = [[] as Row[], new Samples()];
+  const costs: Row[] = [];
   for (const shape of shapes) {
-    const figures = await measureShape({ ...field, systems }, { shape, tls, memory });
+    const figures = await measureShape({ ...field, systems }, { shape, tls });
     for (const protocol of PROTOCOLS) {
       const { rate, cores, cpu } = figures[protocol];
       yield rate.row({ work: `${shape.work}, ${protocol}`, unit: "1/s" }, cores);
       costs.push(cpu.row({ work: `CPU: ${shape.work}, ${protocol}`, unit: "µs" }));
     }
+    if (shape !== shapes.at(-1)) continue;
+    costs.push(figures.memory.row({ work: `Memory of a node: ${shape.work}`, unit: "MiB" }));
   }
   yield* costs;
-  yield memory.row({ work: "Memory of a node under the puts of 100 KB", unit: "MiB" });
 }
 
 /** Measures a load in rounds, after one that does not count. */
 async function measureShape(
   { systems, scale: { rounds, seconds }, onStep }: Running,
-  { shape, tls, memory }: { shape: Shape; tls: ClientTls; memory: Samples },
+  { shape, tls }: { shape: Shape; tls: ClientTls },
 ) {
   const samples = () => ({ rate: new Samples(), cores: new Samples(), cpu: new Samples() });
-  const figures = { HTTP: samples(), gRPC: samples() };
+  const figures = { HTTP: samples(), gRPC: samples(), memory: new Samples() };
   const turns = systems.flatMap((system) => {
     // etcd always gets gRPC, and stands in the rows of both protocols.
     const isEtcd = system.name === "etcd";
@@ -96,19 +106,19 @@ async function measureShape(
       if (system.name === "etcd" && round > 0) await settle(systems);
       const leader = await system.leader();
       const { url } = shape.isAtFollower ? system.nodes.find((node) => node !== leader)! : leader;
-      // The compiler needs longer for the first load of a node.
-      const isCold = round === 0 && (shape === SHAPES[0] || shape.isAtFollower === true);
-      const result = await load(
-        { url, tls, token: system.token },
-        isCold ? WARM_UP_SECONDS : seconds,
-      );
-      if (round === 0) continue;
+      const run = () => load({ url, tls, token: system.token }, seconds);
+      if (round === 0) {
+        let left = (shape.warmUpRequests ?? 1) * rows.length / PROTOCOLS.length;
+        while (left > 0) left -= (await run()).count;
+        continue;
+      }
+      const result = await run();
       for (const { rate, cores, cpu } of rows.map((protocol) => figures[protocol])) {
         rate.add(system.name, result.rate);
         cores.add(system.name, result.generatorCores);
         cpu.add(system.name, result.cpuUs);
       }
-      if (shape === SHAPES.at(-1)) memory.add(system.name, await memoryOf(system));
+      figures.memory.add(system.name, await memoryOf(system));
     }
   }
   return figures;
