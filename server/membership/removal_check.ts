@@ -13,7 +13,12 @@ import {
 import type { Member } from "@raftkv/core/raft";
 import type { Fence, Replica } from "@raftkv/core/replica";
 import type { ProvenIntroduction } from "@raftkv/transport/internal";
-import { askMembers, memberListIn, type MembersClientOptions } from "./members_client.ts";
+import {
+  askMembers,
+  memberListIn,
+  type MembersClientOptions,
+  type MembersResult,
+} from "./members_client.ts";
 import {
   type NotAMemberError,
   OTHER_STORE,
@@ -63,8 +68,11 @@ export class RemovalCheck {
   readonly #asking = new Set<string>();
   /** The URLs whose last list was of another store. */
   readonly #reported = new Set<string>();
-  /** The peers that had no link in the last round. */
-  #unlinked: readonly Member[] = [];
+  /**
+   * The peers that have no link, or have not responded since they got one. A new link proves nothing: a
+   * member admits a removed one whose log has a later term.
+   */
+  #doubted: readonly Member[] = [];
   #roundsWithoutLeader = 0;
 
   constructor(options: RemovalCheckOptions) {
@@ -110,28 +118,30 @@ export class RemovalCheck {
   }
 
   #askRound(): void {
-    if (this.#options.replica.leaderId === null) this.#roundsWithoutLeader++;
+    const { replica, transport } = this.#options;
+    if (replica.leaderId === null) this.#roundsWithoutLeader++;
+    const doubtedIds = this.#doubted.map(({ id }) => id);
+    // The guard of an empty node asks already, and fences its directory.
+    const peers = replica.configurationIndex === 0 ? [] : replica.peers;
+    this.#doubted = peers.filter(({ id }) => !transport.isUp(id) || doubtedIds.includes(id));
     for (const url of this.#urlsToAsk()) this.#ask(url, (list) => this.#onList(url, list));
   }
 
   #urlsToAsk(): readonly string[] {
-    const { replica: { peers, configurationIndex }, transport, urls } = this.#options;
+    const { replica: { peers }, urls } = this.#options;
     if (this.#isSearching) return [...peers.map(({ url }) => url), ...urls];
-    // The guard of an empty node asks already, and fences its directory.
-    if (configurationIndex === 0) return [];
-    // A new link proves nothing either: a member admits a removed one whose log has a later term.
-    const before = this.#unlinked;
-    this.#unlinked = peers.filter(({ id }) => !transport.isUp(id));
-    return [...before, ...this.#unlinked].map(({ url }) => url);
+    return this.#doubted.map(({ url }) => url);
   }
 
   #ask(url: string, onList: (list: MemberList) => void): void {
-    const { replica, signal, onFound } = this.#options;
+    const { replica, transport, signal, onFound } = this.#options;
     if (url === this.#options.url || this.#asking.has(url)) return;
     this.#asking.add(url);
+    const linked = this.#doubted.find((peer) => peer.url === url && transport.isUp(peer.id));
     askMembers(url, { ...this.#options, timeoutMs: REQUEST_MS }).then((result) => {
       this.#asking.delete(url);
       if (signal.aborted) return;
+      if (isFinal(result)) this.#doubted = this.#doubted.filter(({ id }) => id !== linked?.id);
       if (result.kind === "responded") onList(memberListIn(result.response));
       const from = "from" in result ? result.from : null;
       if (this.#isSearching && from !== null && from !== replica.id) onFound({ id: from, url });
@@ -168,6 +178,12 @@ export class RemovalCheck {
     const body = { move: [{ id, url }] };
     await askMembers(memberUrl, { ...this.#options, timeoutMs: REQUEST_MS, body });
   }
+}
+
+/** Whether another request would tell no more. */
+function isFinal(result: MembersResult): boolean {
+  if (result.kind === "responded") return result.response.committed;
+  return result.kind === "refused" && !result.error.retryable;
 }
 
 /** A request for the members rejects only when the node stops. */

@@ -346,8 +346,8 @@ export const NODES: readonly Mutant[] = [
     row: "own 337",
     bug: "a removed member stops asking a member that has admitted it",
     file: "server/membership/removal_check.ts",
-    anchor: "[...before, ...this.#unlinked]",
-    replacement: "this.#unlinked",
+    anchor: " || doubtedIds.includes(id)",
+    replacement: "",
     killer: {
       harness: "test",
       file: "sim/nodes/removed_member_test.ts",
