@@ -35,8 +35,8 @@ export interface Surroundings {
   readonly flags: Flags;
   /** The name of the present store. */
   readonly storeName: string;
-  /** Whether a fault has changed the contents of a member. */
-  readonly hasFlippedBit: boolean;
+  /** Whether members may have different contents at one index. */
+  readonly mayContentsDiffer: boolean;
   /** Begins to observe the node of a machine, before its first turn. */
   onStarted(machine: Machine, parts: LoopParts): void;
   /** Returns the stray nodes that a process has connected to. */
@@ -219,7 +219,7 @@ export class Machine {
     if (event.kind === "peer_down") run.peers.delete(event.peer);
     if (event.kind === "clock_skew") run.skewedPeers.add(event.peer);
     if (event.kind === "clocks_agree") run.skewedPeers.delete(event.peer);
-    if (event.kind === "contents_differ" && !this.#site.hasFlippedBit) {
+    if (event.kind === "contents_differ" && !this.#site.mayContentsDiffer) {
       this.#site.world.fail("falseAlarm", `${this.name} reports ${event.sides.join(" against ")}`);
     }
     if (kind === "failed") run.isStopping = true;

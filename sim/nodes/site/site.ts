@@ -34,8 +34,8 @@ export class Site {
   flags: Flags;
   /** The present store. */
   store: Store;
-  /** Whether a fault has changed the contents of a member. */
-  hasFlippedBit = false;
+  /** Whether members may have different contents at one index. */
+  mayContentsDiffer = false;
   /** The addresses that were given back, and that the member list does not name any more. */
   readonly freeAddresses: string[] = [];
   /** The processes that have run on a stray directory. */
