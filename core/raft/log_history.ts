@@ -2,7 +2,7 @@
 // one before it.
 
 import type { CommittedPoint } from "../identity/history.ts";
-import { indexAfter, type LogIndex, type LogPosition, POSITION_ZERO } from "./ids.ts";
+import { indexAfter, type LogIndex, type LogPosition, POSITION_ZERO, type Term } from "./ids.ts";
 import type { RaftLog } from "./log.ts";
 import type { TermStart } from "./snapshot.ts";
 import type { NodeState } from "./state.ts";
@@ -25,6 +25,13 @@ export function committedPointAt(
   const sinceMs = from.history?.sinceMs ?? log.entry(indexAfter(from.last.index)).timeMs;
   const terms = [...from.history?.terms ?? [], ...termStartsIn(log, { after: from.last, last })];
   return { last, history: { sinceMs, terms: terms.slice(-RECORDED_TERMS_MAX) } };
+}
+
+/** Returns the term of an entry by the log, or else by the record of the snapshot. Null if neither has it. */
+export function knownTermAt({ log, snapshot }: NodeState<unknown>, index: LogIndex): Term | null {
+  const logged = log.termAt(index);
+  if (logged !== null || snapshot === null || index > snapshot.last.index) return logged;
+  return snapshot.history?.terms.findLast((start) => start.index <= index)?.term ?? null;
 }
 
 function* termStartsIn(

@@ -83,6 +83,7 @@ Deno.test("a node stops if its leader has another entry in the place of a commit
   const others = [
     append(3, { previous: [1, 1], entries: [3] }),
     append(3, { previous: [2, 3], entries: [3] }),
+    append(3, { previous: [3, 3], entries: [3] }),
   ];
   for (const request of others) {
     const harness = follower([1, 2, 2]).receive("n2", append(3, { previous: [3, 2], commit: 3 }));

@@ -5,7 +5,7 @@ import { decodeMessage, encodeMessage } from "@raftkv/core/codec";
 import { CommitForgottenError, type NodeId, type SnapshotMeta } from "@raftkv/core/raft";
 import { RECORDED_TERMS_MAX } from "../../../core/raft/log_history.ts";
 import { type HarnessOptions, RaftHarness } from "../../../tools/harness/raft_harness.ts";
-import { chunk, heartbeat, snapshot } from "../../../tools/harness/raft_messages.ts";
+import { append, chunk, heartbeat, snapshot } from "../../../tools/harness/raft_messages.ts";
 
 const TERM = 1_000;
 
@@ -50,6 +50,16 @@ Deno.test("a follower stops at a snapshot that contradicts its committed entries
       const harness = follower(options);
       assertThrows(() => harness.receive("n2", request), CommitForgottenError, "another history");
     }
+  }
+});
+
+Deno.test("a follower compares the leader's entries with those that it has compacted", () => {
+  const receive = (entries: number[]) =>
+    follower({ snapshot: snapshotOf({ log: [1, 2, 2, 3, 3] }) })
+      .receive("n2", append(TERM, { previous: [0, 0], entries }));
+  assertEquals(receive([1, 2, 2, 3]).take(), [`n2 <- append_accepted t${TERM} match=5`]);
+  for (const entries of [[1, 1], [1, 2, 3], [1, 2, 2, 4]]) {
+    assertThrows(() => receive(entries), CommitForgottenError);
   }
 });
 
