@@ -43,8 +43,6 @@ const REPORTS = [
 
 function breach({ site }: Job): void {
   site.store.isBreached = true;
-  // A term may begin twice, so that logs which seem to match have different entries.
-  site.mayContentsDiffer = true;
   for (const machine of site.machines) {
     machine.expectedErrors = [...machine.expectedErrors, ...REPORTS];
   }

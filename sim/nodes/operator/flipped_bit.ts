@@ -33,7 +33,7 @@ export const FLIPPED_BIT: Procedure = {
     const absent = dice.chance(0.4) ? others.slice(Math.floor(site.members.size / 2)) : [];
     for (const member of absent) await shutDown(job, member);
 
-    site.mayContentsDiffer = true;
+    site.hasFlippedBit = true;
     victim.expectedErrors = ["StateDivergedError", "NotAMemberError"];
     await flipBit(victim);
     if (absent.length > 0) {

@@ -34,8 +34,8 @@ export class Site {
   flags: Flags;
   /** The present store. */
   store: Store;
-  /** Whether members may have different contents at one index. */
-  mayContentsDiffer = false;
+  /** Whether a fault has changed the contents of a member. */
+  hasFlippedBit = false;
   /** The addresses that were given back, and that the member list does not name any more. */
   readonly freeAddresses: string[] = [];
   /** The processes that have run on a stray directory. */
@@ -66,6 +66,11 @@ export class Site {
     const cluster = list.map(({ id, url }) => `${id}=${url}`).join();
     [...this.members].forEach((machine, at) => machine.flags = { id: list[at]!.id, cluster });
     return new Store(this.world, configurationOf(list));
+  }
+
+  /** Whether members may have different contents at one index. */
+  get mayContentsDiffer(): boolean {
+    return this.hasFlippedBit || this.store.hasTermBegunTwice;
   }
 
   /** The name of the present store. A later one has another. */
@@ -246,7 +251,7 @@ export class Site {
       machine.configuration = membership.configuration;
       machine.past.observe(run);
       if (machine.isStray) this.#strays.add(run);
-      else this.store.observe(status, membership);
+      else this.store.observe(status, membership, run);
     }
   }
 }

@@ -34,10 +34,12 @@ export class Store {
   isSetUp = false;
   /** Whether a mistake has broken Raft's assumptions, so that only the weaker promise holds. */
   isBreached = false;
+  /** Whether two processes have led in one term. Logs that seem to match may then have different entries. */
+  hasTermBegunTwice = false;
   /** The ids under which a data directory has joined it. */
   readonly #claimed = new Set<NodeId>();
   readonly #world: World;
-  readonly #leaders = new Map<number, NodeId>();
+  readonly #leaders = new Map<number, { readonly id: NodeId; readonly run: unknown }>();
 
   constructor(world: World, first: Configuration) {
     this.#world = world;
@@ -55,22 +57,27 @@ export class Store {
     });
   }
 
-  /** Takes the state of a node after an event. */
-  observe({ id, role, term, revision, appliedIndex }: NodeStatus, membership: Membership): void {
+  /** Takes the state of a node after an event. `run` tells its process from others with its id. */
+  observe(
+    { id, role, term, revision, appliedIndex }: NodeStatus,
+    membership: Membership,
+    run: unknown = id,
+  ): void {
     this.#claimed.add(id);
     this.revision = Math.max(this.revision, revision);
     if (appliedIndex >= RESTORED_INDEX_MIN) this.restoredRevision ??= revision;
-    if (role === "leader") this.#checkLeader(id, term);
+    if (role === "leader") this.#checkLeader(id, term, run);
     const before = this.configurations.committed;
     if (this.configurations.observe(membership)) this.#checkChange(before);
   }
 
-  #checkLeader(id: NodeId, term: number): void {
-    const other = this.#leaders.get(term) ?? id;
-    if (other !== id && !this.isBreached) {
-      this.#world.fail("oneLeader", `${other} and ${id} lead in term ${term}`);
+  #checkLeader(id: NodeId, term: number, run: unknown): void {
+    const first = this.#leaders.get(term) ?? { id, run };
+    if (first.run !== run && this.isBreached) this.hasTermBegunTwice = true;
+    else if (first.id !== id) {
+      this.#world.fail("oneLeader", `${first.id} and ${id} lead in term ${term}`);
     }
-    this.#leaders.set(term, id);
+    this.#leaders.set(term, first);
     this.term = Math.max(this.term, term);
   }
 
