@@ -33,18 +33,22 @@ export const ACCESS: Workload = {
         );
         await auth.putRole(name, { read: [KEY, ...others], write: others });
         const roles = [name];
-        const credentials = certify === undefined || draw.chance(0.5)
-          ? { token: (await auth.createToken(name, { roles })).token }
-          : await auth.bindCertificate(name, { roles }).then(() => ({ tls: certify(name) }));
+        const created = certify === undefined || draw.chance(0.5)
+          ? auth.createToken(name, { roles }).then(({ token }) => ({ token }))
+          : auth.bindCertificate(name, { roles }).then(() => ({ tls: certify(name) }));
+        const credentials = await created.catch(secondCopy(user, "token_exists"));
+        if (credentials === null) return;
+        const revoke = (token: string) =>
+          auth.revokeToken(token).catch(secondCopy(user, "token_not_found"));
         await check(user, { name, credentials, answer: "allowed" });
         const answer = draw.pick(["allowed", "permission_denied", "unauthenticated"] as const);
         if (answer === "permission_denied") await auth.putRole(name, { read: others });
-        if (answer === "unauthenticated") await auth.revokeToken(name);
+        if (answer === "unauthenticated") await revoke(name);
         await check(user, { name, credentials, answer });
         kept.push({ name, credentials, answer });
         for (const old of kept.splice(0, kept.length - KEPT_MAX)) {
-          await auth.deleteRole(old.name);
-          if (old.answer !== "unauthenticated") await auth.revokeToken(old.name);
+          await auth.deleteRole(old.name).catch(secondCopy(user, "role_not_found"));
+          if (old.answer !== "unauthenticated") await revoke(old.name);
         }
       },
       async verify(user) {
@@ -53,6 +57,16 @@ export const ACCESS: Workload = {
     };
   },
 };
+
+/** Accepts the refusal of a change that a browser's `fetch` has sent twice, if the client says `unknown`. */
+function secondCopy(user: User, code: KvError["code"]): (error: unknown) => null {
+  return (error) => {
+    const isInDoubt = error instanceof KvError && error.code === code &&
+      error.outcome === "unknown";
+    if (isInDoubt && user.options.connect.fetchOnce === undefined) return null;
+    throw error;
+  };
+}
 
 async function check(user: User, { name, credentials, answer }: Grant): Promise<void> {
   const { token: _, fetch: send, ...common } = user.options.connect;
