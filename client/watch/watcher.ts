@@ -272,8 +272,11 @@ async function nextOf(
     signal.addEventListener("abort", () => connection.abort(signal.reason), { once: true });
     return messages.next();
   });
-  if (next !== TIMED_OUT) return next.done === true ? null : next.value;
-  throw new WatchBroken(silence(SILENCE_MS_MAX));
+  // A stream that was aborted may end as if its node had ended it.
+  if (next === TIMED_OUT || connection.signal.aborted) {
+    throw new WatchBroken(silence(SILENCE_MS_MAX));
+  }
+  return next.done === true ? null : next.value;
 }
 
 function* eventsOf(

@@ -3,19 +3,30 @@ import { connect } from "@raftkv/client";
 import { aborted } from "../../client/http/write_session.ts";
 import { VirtualTime } from "./virtual_time.ts";
 
-Deno.test("a watch whose node falls silent passes over the other silent ones", async () => {
+/** Three nodes, of which only the last responds after the first watch has begun. A watch gets one bookmark. */
+function twoFallSilent() {
   const time = new VirtualTime();
   const watched: string[] = [];
+  const bookmark = new TextEncoder().encode('{"type":"bookmark","revision":1}\n');
   const fetch = async (address: string, { signal }: RequestInit): Promise<Response> => {
     const { hostname, pathname } = new URL(address);
     if (pathname === "/v1/watch") watched.push(hostname);
-    if (watched.length > 1 && hostname !== "n3.test") await aborted(signal!);
+    const isLater = watched.length > 1 || time.nowMs() > 0;
+    if (isLater && hostname !== "n3.test") await aborted(signal!);
     signal!.throwIfAborted();
-    const body = pathname === "/health" ? '{"status":"ok"}' : '{"type":"bookmark","revision":1}\n';
+    const body = pathname === "/health"
+      ? '{"status":"ok"}'
+      : new ReadableStream({ start: (stream) => stream.enqueue(bookmark) });
     return new Response(body, { headers: { "RaftKV-Cluster": "c" } });
   };
   const endpoints = ["http://n1.test", "http://n2.test", "http://n3.test"];
-  await using kv = connect({ endpoints, discover: false, timers: time, random: () => 0, fetch });
+  const options = { endpoints, discover: false, timers: time, random: () => 0, fetch };
+  return { time, watched, options };
+}
+
+Deno.test("a watch whose node falls silent passes over the other silent ones", async () => {
+  const { time, watched, options } = twoFallSilent();
+  await using kv = connect(options);
   // A first watch lets the client hear from all nodes.
   for (let count = 0; count < 2; count++) {
     await time.settle();
@@ -24,6 +35,16 @@ Deno.test("a watch whose node falls silent passes over the other silent ones", a
     await events.return();
   }
   assertEquals(watched, ["n1.test", "n1.test", "n3.test"]);
+});
+
+Deno.test("a watch does the same if the silence begins in an open stream", async () => {
+  const { time, watched, options } = twoFallSilent();
+  await using kv = connect(options);
+  const events = kv.watch({ bookmarks: true });
+  await time.run(events.next());
+  await time.run(events.next());
+  await events.return();
+  assertEquals(watched, ["n1.test", "n3.test"]);
 });
 
 Deno.test("a status with a short time limit arrives although a member is silent", async () => {
