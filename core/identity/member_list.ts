@@ -24,6 +24,8 @@ export interface OwnMembership {
   readonly configuration: Configuration;
   /** The index of that configuration, or the commit index if that is smaller. */
   readonly index: number;
+  /** Whether it has lost its snapshot or entries, and with them perhaps all evidence of its store. */
+  readonly isDamaged: boolean;
 }
 
 /** The members by a linearizable read, which proves that their store has a quorum. */
@@ -43,9 +45,12 @@ export type Standing = "member" | "removed" | "other_directory" | "other_store" 
 export function standingIn(list: MemberList, own: OwnMembership): Standing {
   const relation = relationOf(list, own);
   if (relation === "other") return isEmptiedMember(own, list) ? "other_directory" : "other_store";
-  // A node whose log records no directory has no data to lose, and can get no better proof.
-  const hasData = own.configuration.members.some(({ incarnation }) => incarnation !== undefined);
-  if (!list.committed || (relation === "unknown" && hasData)) return "unknown";
+  if (!list.committed) return "unknown";
+  if (compareStores({ members: [own.self] }, list) === "same") return "member";
+  // A node whose sound log records no directory has no data to lose, and can get no better proof.
+  const hasData = own.isDamaged ||
+    own.configuration.members.some(({ incarnation }) => incarnation !== undefined);
+  if (relation === "unknown" && hasData) return "unknown";
   const listed = list.members.find(({ id }) => id === own.self.id);
   if (listed === undefined) return isOutdated(list, own) ? "unknown" : "removed";
   return isOtherDirectory(listed.incarnation, own.self.incarnation) ? "other_directory" : "member";

@@ -1,7 +1,7 @@
 // Joins a cluster: a new node asks any member to add it and gets its id from the cluster.
 
 import type { MemberJson, MembersAnswer } from "@raftkv/core/api";
-import { type MemberDirectory, standingIn } from "@raftkv/core/identity/internal";
+import { type OwnMembership, standingIn } from "@raftkv/core/identity/internal";
 import { configurationOf, type Member, type NodeId } from "@raftkv/core/raft";
 import { isDialable } from "../config/cluster_list.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
@@ -121,17 +121,18 @@ export async function askToHeal(
 }
 
 /**
- * Returns the members of the cluster to a node that was added and has received no log entry yet, or
+ * Returns the members of the cluster to a node that was added and whose log names none, or
  * none if no leader confirms them. The node must start all the same: an election may need its vote.
  *
  * @throws {NotAMemberError} if the cluster has removed the node since
  */
 export async function findMembers(
-  { clusterId, self }: { readonly clusterId: string; readonly self: MemberDirectory },
+  node: Pick<OwnMembership, "clusterId" | "self" | "isDamaged">,
   request: Pick<JoinRequest, "urls" | keyof MembersClientOptions | "onEvent">,
 ): Promise<readonly Member[]> {
   const { urls, onEvent } = request;
-  const own = { clusterId, storeId: null, self, configuration: configurationOf([]), index: 0 };
+  const { clusterId, self } = node;
+  const own = { ...node, storeId: null, configuration: configurationOf([]), index: 0 };
   const results = await Promise.all(urls.map(async (url) => {
     return { url, result: await askMembers(url, { ...request, timeoutMs: FIND_MS }) };
   }));

@@ -114,6 +114,7 @@ export class RemovalCheck {
       self: { id: replica.id, url, incarnation },
       configuration: replica.configuration,
       index: Math.min(replica.configurationIndex, replica.status().commitIndex),
+      isDamaged: replica.damage.isStateLost || replica.damage.lost.length > 0,
     };
   }
 

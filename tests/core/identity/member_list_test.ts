@@ -34,6 +34,7 @@ function own(logged: string, fields: Partial<OwnMembership> = {}): OwnMembership
     self: members("n1=A")[0]!,
     configuration,
     index: 10,
+    isDamaged: false,
     ...fields,
   };
 }
@@ -65,6 +66,15 @@ Deno.test("two stores compare by the strongest evidence that both give", () => {
     assertEquals(compareStores(store, other), relation, JSON.stringify(other));
     assertEquals(compareStores(other, store), relation, JSON.stringify(other));
   }
+});
+
+Deno.test("a node whose evidence is damaged does not leave like one that has no data", () => {
+  const standings = (isDamaged: boolean) =>
+    ["n2=B", "n1=X n2=B", "n1=A n2=B"].map((text) =>
+      standingIn(list(text), own("n1 n2", { storeId: null, index: 0, isDamaged }))
+    );
+  assertEquals(standings(false), ["removed", "other_directory", "member"]);
+  assertEquals(standings(true), ["unknown", "unknown", "member"]);
 });
 
 Deno.test("a member leaves only by a committed and later list of its own store", () => {

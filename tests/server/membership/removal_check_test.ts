@@ -32,6 +32,7 @@ function startCheck() {
     peers: MEMBERS.slice(1),
     configuration: configurationOf(MEMBERS),
     configurationIndex: 1,
+    damage: { isStateLost: false, lost: [] },
     status: () => ({ commitIndex: 1 }),
   };
   new RemovalCheck({
