@@ -21,7 +21,7 @@ interface Resident {
   readonly name: string;
   readonly client: Client;
   readonly program: Program;
-  /** Whether a later store runs at an endpoint that was no member when it began. */
+  /** Whether a later store runs at an endpoint that its client cannot know as a member. */
   readonly seesUnknownStore: () => boolean;
   /** Whether it has got a response before it met any stray node, and so began with the right store. */
   hasBegunRight?: boolean;
@@ -100,13 +100,13 @@ export class Residents {
     const process = new Process(world, "10.1.1.1");
     const program = { network, process, dice, endpoints, token, timeoutMs: 3_000 };
     const listed = new Set(store.configurations.committed.members.map(({ url }) => url));
+    // A client that began while its store stopped may never have got the members.
+    const isKnown = (url: string) => listed.has(url) && resident.last !== null;
     const seesUnknownStore = () =>
       this.#site.store !== store &&
-      [...machines].some(({ url, run }) =>
-        run?.node && endpoints.includes(url) && !listed.has(url)
-      );
+      [...machines].some(({ url, run }) => run?.node && endpoints.includes(url) && !isKnown(url));
     const client = connect(connectOptionsOf(program, transport));
-    const resident = { name, program, client, last: null, seesUnknownStore };
+    const resident: Resident = { name, program, client, last: null, seesUnknownStore };
     this.#present.set(transport, resident);
     return resident;
   }
