@@ -170,22 +170,25 @@ class Exchange {
 
   async #sendInWindow(response: Message, call: OpenCall): Promise<void> {
     const { service } = this.#dispatcher;
+    const needed = windowOf(this.#route.response, response, { service, call });
     const window = await service.budget.responses.acquire({
-      ...windowOf(this.#route.response, response, { service, call }),
+      ...needed,
       connection: this.#stream.connection,
       call,
       onEvicted: () => this.#stream.end(STOPPED_READING),
     });
     try {
-      await this.#sendInPieces(response, window);
+      await this.#sendInPieces(response, { window, isQuick: isQuickToEncode(needed) });
     } finally {
       window.release();
     }
   }
 
-  async #sendInPieces(response: Message, window?: ResponseWindow): Promise<void> {
-    // The responses of a stream follow each other, so each of them must pause.
-    const isQuick = this.#route.kind === "unary" && isQuickToEncode(this.#route.response, response);
+  async #sendInPieces(
+    response: Message,
+    { window, isQuick = false }: { readonly window?: ResponseWindow; readonly isQuick?: boolean } =
+      {},
+  ): Promise<void> {
     for (const piece of encodeInPieces(this.#route.response, response)) {
       window?.onBlocked();
       // Pieces that need not wait share a write.

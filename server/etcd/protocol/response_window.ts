@@ -18,20 +18,20 @@ export function windowOf(
     return { sizeBytes: WINDOW_BYTES, pin: { kind: "values", sizeBytes }, overdraws: true };
   }
   // Half a window still fits when long responses have taken all whole ones.
-  const sizeBytes = objectBytes + (isShort(type, response) ? WINDOW_BYTES / 2 : WINDOW_BYTES);
+  const isShort = sizeOf(type, response, { sizeBytesMax: WINDOW_BYTES }) < WINDOW_BYTES;
+  const sizeBytes = objectBytes + (isShort ? WINDOW_BYTES / 2 : WINDOW_BYTES);
   return { sizeBytes, pin: viewPin(service) };
 }
 
-/** Whether a response needs no pause: to copy a few values takes less time than to encode a piece of many. */
-export function isQuickToEncode(type: MessageType, response: Message): boolean {
-  return isShort(type, response) && objectCountOf(type, response) <= QUICK_OBJECTS_MAX;
+/**
+ * Whether the response of a window needs no pause, since it is short and has few messages. To copy its
+ * values takes less time than to encode one piece of many.
+ */
+export function isQuickToEncode({ sizeBytes }: Pick<WindowRequest, "sizeBytes">): boolean {
+  return sizeBytes <= WINDOW_BYTES / 2 + QUICK_OBJECTS_MAX * OBJECT_BYTES;
 }
 
 const QUICK_OBJECTS_MAX = 16;
-
-function isShort(type: MessageType, response: Message): boolean {
-  return sizeOf(type, response, { sizeBytesMax: WINDOW_BYTES }) < WINDOW_BYTES;
-}
 
 /** Counts the messages that are in memory at a time. The encoder reads one paged list after the other. */
 function objectCountOf(type: MessageType, response: Message): number {

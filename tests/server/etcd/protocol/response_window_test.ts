@@ -1,13 +1,16 @@
 import { assertEquals } from "@std/assert";
 import { typeOf } from "../../../../server/etcd/protocol/message_type.ts";
 import { PagedList } from "../../../../server/etcd/protocol/paged_list.ts";
-import { isQuickToEncode } from "../../../../server/etcd/protocol/response_window.ts";
+import { isQuickToEncode, windowOf } from "../../../../server/etcd/protocol/response_window.ts";
 
 const records = (length: number, valueBytes: number) =>
   Array.from({ length }, () => ({ key: "a", value: new Uint8Array(valueBytes) }));
 
 Deno.test("only a few values that fit a window are encoded without a pause", () => {
-  const isQuick = (kvs: unknown) => isQuickToEncode(typeOf("RangeResponse"), { kvs });
+  const service = { stateBytes: 0 };
+  const read = { service, call: {} } as unknown as Parameters<typeof windowOf>[2];
+  const isQuick = (kvs: unknown) =>
+    isQuickToEncode(windowOf(typeOf("RangeResponse"), { kvs }, read));
   assertEquals(isQuick(records(1, 100_000)), true);
   assertEquals(isQuick(records(2, 100_000)), false);
   assertEquals(isQuick(records(1_000, 100)), false);
