@@ -186,8 +186,7 @@ class Exchange {
 
   async #sendInPieces(
     response: Message,
-    { window, isQuick = false }: { readonly window?: ResponseWindow; readonly isQuick?: boolean } =
-      {},
+    { window, isQuick }: { readonly window?: ResponseWindow; readonly isQuick?: boolean } = {},
   ): Promise<void> {
     for (const piece of encodeInPieces(this.#route.response, response)) {
       window?.onBlocked();

@@ -18,7 +18,9 @@ export function windowOf(
     return { sizeBytes: WINDOW_BYTES, pin: { kind: "values", sizeBytes }, overdraws: true };
   }
   // Half a window still fits when long responses have taken all whole ones.
-  const isShort = sizeOf(type, response, { sizeBytesMax: WINDOW_BYTES }) < WINDOW_BYTES;
+  // Many messages need a whole one in any case, so they are not measured.
+  const isShort = objectBytes < WINDOW_BYTES / 2 &&
+    sizeOf(type, response, { sizeBytesMax: WINDOW_BYTES }) < WINDOW_BYTES;
   const sizeBytes = objectBytes + (isShort ? WINDOW_BYTES / 2 : WINDOW_BYTES);
   return { sizeBytes, pin: viewPin(service) };
 }
