@@ -2,7 +2,14 @@
 
 import type { MemberJson, MembersAnswer } from "@raftkv/core/api";
 import { type OwnMembership, standingIn } from "@raftkv/core/identity/internal";
-import { configurationOf, type Member, type NodeId } from "@raftkv/core/raft";
+import {
+  configurationOf,
+  type DurableState,
+  isCorrupt,
+  isStateLost,
+  type Member,
+  type NodeId,
+} from "@raftkv/core/raft";
 import { isDialable } from "../config/cluster_list.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import {
@@ -127,12 +134,13 @@ export async function askToHeal(
  * @throws {NotAMemberError} if the cluster has removed the node since
  */
 export async function findMembers(
-  node: Pick<OwnMembership, "clusterId" | "self" | "isDamaged">,
+  { recovered, ...node }: Pick<OwnMembership, "clusterId" | "self"> & { recovered: DurableState },
   request: Pick<JoinRequest, "urls" | keyof MembersClientOptions | "onEvent">,
 ): Promise<readonly Member[]> {
   const { urls, onEvent } = request;
   const { clusterId, self } = node;
-  const own = { ...node, storeId: null, configuration: configurationOf([]), index: 0 };
+  const isDamaged = isStateLost(recovered) || recovered.entries.some(isCorrupt);
+  const own = { ...node, isDamaged, storeId: null, configuration: configurationOf([]), index: 0 };
   const results = await Promise.all(urls.map(async (url) => {
     return { url, result: await askMembers(url, { ...request, timeoutMs: FIND_MS }) };
   }));

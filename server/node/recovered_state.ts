@@ -20,11 +20,6 @@ export function recoveredMembers({ snapshot, entries }: DurableState): readonly 
   return snapshot?.configuration.members ?? null;
 }
 
-/** Whether the snapshot or an entry is lost. */
-export function isDamaged(recovered: DurableState): boolean {
-  return isStateLost(recovered) || recovered.entries.some(isCorrupt);
-}
-
 function isConfiguration(entry: StoredEntry): entry is Entry {
   return entry.kind === "configuration";
 }
