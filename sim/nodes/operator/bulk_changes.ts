@@ -110,6 +110,8 @@ async function importFile(job: Job): Promise<void> {
   const missing = pairs.find(({ place }) => entries[place]?.value !== place);
   if (missing !== undefined) world.fail("imported", `An import has left out ${missing.pair.key}`);
   world.hit("an import ends");
+  // A few imports would fill the quota, and only a run with that fault makes room again.
+  await job.retry("the deletion", () => operator.command((kv) => kv.deletePrefix(prefix)));
 }
 
 function prefixOf({ name }: Job): string {
