@@ -20,6 +20,7 @@ import {
 import type { Host } from "../host/host.ts";
 import type { StoreView } from "../service/kv_service.ts";
 import {
+  BackupGoneError,
   LOST_SUFFIX,
   markedAmong,
   piecesOf,
@@ -238,6 +239,16 @@ export class BackupDirectory {
    * too, or the oldest if the node knows of none. It goes only for `space`, last, and while no difference stands.
    */
   async expendable(purpose: "rotation" | "space"): Promise<readonly ScheduledBackup[]> {
+    try {
+      return await this.#expendableAsListed(purpose);
+    } catch (error) {
+      // Another member has rotated since the listing, which then proves nothing.
+      if (error instanceof BackupGoneError) return [];
+      throw error;
+    }
+  }
+
+  async #expendableAsListed(purpose: "rotation" | "space"): Promise<readonly ScheduledBackup[]> {
     const { contents, host, directory } = this.#options;
     const own = this.rotated;
     const latestFirst = own.toReversed();

@@ -48,10 +48,13 @@ async function writeSynced(
   await file.sync();
 }
 
+/** A file was deleted before it was read, as by another member that shares the directory. */
+export class BackupGoneError extends Error {}
+
 /** Reads a file in pieces. */
 export async function* piecesOf(disk: Disk, path: string): AsyncGenerator<Uint8Array> {
   using file = await disk.openReader(path);
-  if (file === null) throw new Error("Cannot verify the backup: Its file is gone");
+  if (file === null) throw new BackupGoneError("Cannot verify the backup: Its file is gone");
   for (;;) {
     const space = new Uint8Array(PIECE_BYTES);
     const count = await file.read(space);

@@ -64,3 +64,16 @@ Deno.test("it yields to a full disk only while no difference stands", async () =
   await backups.maybeSave();
   assertEquals(await site.revisions(), [6]);
 });
+
+Deno.test("if another member deletes it meanwhile, a node neither fails nor rotates", async () => {
+  using site = new BackupSite();
+  const backups = await saveAroundAgreement(site, 1);
+  const agreed = (await listScheduled(site.directory))[1]!;
+  const { openReader } = site.disk;
+  site.disk.openReader = async (path) => {
+    if (path === agreed.path) await site.disk.remove(path);
+    return await openReader(path);
+  };
+  await site.runHours(backups, 1);
+  assertEquals([backups.state.failure, await site.revisions()], [null, [2, 4, 5]]);
+});
