@@ -33,6 +33,8 @@ export const HEAVY_FILES: ReadonlySet<string> = new Set([
   "tests/sim/explore/explorer_test.ts",
   "tests/sim/history/mutated_history_test.ts",
   "tests/sim/lease_test.ts",
+  "tests/sim/nodes/run_machine_test.ts",
+  "tests/sim/nodes/run_more_test.ts",
   "tests/sim/nodes/run_test.ts",
   "tests/sim/repair_test.ts",
   "tests/sim/run_test.ts",
