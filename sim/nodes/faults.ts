@@ -108,11 +108,10 @@ export const FAULTS: readonly Fault[] = [
     name: "pause",
     what: "a node stands still",
     share: 0.4,
-    async cause({ world }, { machine, durationMs }) {
+    async cause(site, { machine, durationMs }) {
       const process = machine.run?.process;
       process?.pause(true);
-      await world.sleep(durationMs / 3);
-      process?.pause(false);
+      await site.endAfter(site.world.sleep(durationMs / 3), () => process?.pause(false));
     },
   },
   {
@@ -153,50 +152,48 @@ export const FAULTS: readonly Fault[] = [
     name: "slow-network",
     what: "all packets are late",
     share: 0.3,
-    async cause({ world, network }, { durationMs, dice }) {
-      network.extraMsMax = dice.logUniform(5, 400);
-      await world.sleep(durationMs / 2);
-      network.extraMsMax = 0;
+    async cause(site, { durationMs, dice }) {
+      site.network.extraMsMax = dice.logUniform(5, 400);
+      await site.endAfter(site.world.sleep(durationMs / 2), () => site.network.extraMsMax = 0);
     },
   },
   {
     name: "slow-link",
     what: "a machine has little bandwidth",
     share: 0.3,
-    async cause({ world, network }, { machine: { address }, durationMs, dice }) {
-      network.throttle(address, dice.logUniform(200_000, 5_000_000));
-      await world.sleep(durationMs);
-      network.unthrottle(address);
+    async cause(site, { machine: { address }, durationMs, dice }) {
+      site.network.throttle(address, dice.logUniform(200_000, 5_000_000));
+      await site.endAfter(site.world.sleep(durationMs), () => site.network.unthrottle(address));
     },
   },
   {
     name: "slow-disk",
     what: "a disk is slow, or hangs",
     share: 0.4,
-    async cause({ world }, { machine, durationMs, dice }) {
+    async cause(site, { machine, durationMs, dice }) {
       machine.drive.extraMs = dice.chance(0.3) ? Infinity : dice.logUniform(5, 200);
-      await world.sleep(durationMs / 2);
-      machine.drive.extraMs = 0;
+      await site.endAfter(site.world.sleep(durationMs / 2), () => machine.drive.extraMs = 0);
     },
   },
   {
     name: "slow-cpu",
     what: "a processor is so slow that all work runs in slices",
     share: 0.4,
-    async cause({ world, plan }, { machine, durationMs, dice }) {
-      machine.slowDown(dice.logUniform(0.5, 3) / plan.workMs);
-      await world.sleep(durationMs);
-      machine.slowDown(1);
+    async cause(site, { machine, durationMs, dice }) {
+      machine.slowDown(dice.logUniform(0.5, 3) / site.plan.workMs);
+      await site.endAfter(site.world.sleep(durationMs), () => machine.slowDown(1));
     },
   },
   {
     name: "small-disk",
     what: "other files leave a disk about the room that the log may need",
     share: 0.3,
-    async cause({ world }, { machine, durationMs, dice }) {
+    async cause(site, { machine, durationMs, dice }) {
       machine.drive.files.capacityBytes = LOG_ROOM_BYTES_MIN + dice.logUniform(10_000, 2_000_000);
-      await world.sleep(durationMs);
-      machine.drive.files.capacityBytes = CAPACITY_BYTES;
+      await site.endAfter(
+        site.world.sleep(durationMs),
+        () => machine.drive.files.capacityBytes = CAPACITY_BYTES,
+      );
     },
   },
   {
@@ -213,8 +210,10 @@ export const FAULTS: readonly Fault[] = [
         );
         files.isQuota = dice.chance(0.5);
       }
-      await Promise.all([site.world.sleep(durationMs), maybeRestart(site, target)]);
-      for (const files of disks) files.capacityBytes = CAPACITY_BYTES;
+      const duration = Promise.all([site.world.sleep(durationMs), maybeRestart(site, target)]);
+      await site.endAfter(duration, () => {
+        for (const files of disks) files.capacityBytes = CAPACITY_BYTES;
+      });
     },
   },
   {
@@ -230,8 +229,10 @@ export const FAULTS: readonly Fault[] = [
         if (fails) site.world.note(`${machine.name} fails to ${kind}`);
         return fails;
       };
-      await Promise.all([site.world.sleep(durationMs / 2), maybeRestart(site, target)]);
-      machine.drive.fails = null;
+      const duration = Promise.all([site.world.sleep(durationMs / 2), maybeRestart(site, target)]);
+      await site.endAfter(duration, () => {
+        machine.drive.fails = null;
+      });
     },
   },
   {
@@ -246,8 +247,10 @@ export const FAULTS: readonly Fault[] = [
         clock.rate = 1 + dice.between(-DRIFT_MAX, DRIFT_MAX);
         site.world.note(`${name} is ${clock.aheadMs} ms ahead`);
       }
-      await Promise.all([site.world.sleep(durationMs), maybeRestart(site, target)]);
-      for (const { clock } of machines) clock.correct();
+      const duration = Promise.all([site.world.sleep(durationMs), maybeRestart(site, target)]);
+      await site.endAfter(duration, () => {
+        for (const { clock } of machines) clock.correct();
+      });
     },
   },
   {
@@ -259,9 +262,10 @@ export const FAULTS: readonly Fault[] = [
       machine.cutPower();
       if (machine.backups.maybeDamageLast()) site.world.hit("the latest backup is damaged");
       machine.drive.files.capacityBytes = LOG_ROOM_BYTES_MIN;
-      await site.startAfter(machine, durationMs / 4);
-      await site.world.sleep(durationMs);
-      machine.drive.files.capacityBytes = CAPACITY_BYTES;
+      const duration = site.startAfter(machine, durationMs / 4).then(() =>
+        site.world.sleep(durationMs)
+      );
+      await site.endAfter(duration, () => machine.drive.files.capacityBytes = CAPACITY_BYTES);
     },
   },
 ];

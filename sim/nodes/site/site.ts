@@ -44,6 +44,7 @@ export class Site {
   #machineCount = 0;
   #addresses = 0;
   #isHeld = false;
+  readonly #faultEnds = new Set<() => void>();
   #observedMs = 0;
 
   /** Sets up the founders, and starts none. */
@@ -169,8 +170,16 @@ export class Site {
     });
   }
 
+  /** Ends a fault after its time, unless `endFaults` has done so: a second end would undo a later change. */
+  async endAfter(duration: Promise<unknown>, end: () => void): Promise<void> {
+    this.#faultEnds.add(end);
+    await duration;
+    if (this.#faultEnds.delete(end)) end();
+  }
+
   /** Ends all faults of network and machines. It starts no node. */
   endFaults(): void {
+    this.#faultEnds.clear();
     this.network.cuts.clear();
     this.network.extraMsMax = 0;
     this.network.unthrottle();
