@@ -26,6 +26,10 @@ export const FLIPPED_BIT: Procedure = {
     const victim = job.take("lose");
     if (victim === undefined) return;
     if (victim.run!.node!.service.clusterVersion < STATE_VERSIONS.contentHashes) return;
+    // The pause after a round grows with its work. A round at full speed restores the shortest one.
+    if (site.plan.faults.includes("slow-cpu")) {
+      await victim.run!.node!.service.compareContents({ timeoutMs: FINDING_MS_MAX });
+    }
     const others = dice.shuffled(site.members).filter((member) => member !== victim);
     if (site.plan.hasBackups) await site.world.sleep(ROTATION_MS);
     const backups = others.map(({ backups }) => backups.goodOf(site.storeName));
