@@ -79,9 +79,15 @@ export class BackupShelf {
 
   /** Cuts the last good backup short. Returns whether there was one. */
   maybeDamageLast(): boolean {
-    const name = this.good.at(-1);
-    if (name === undefined) return false;
-    const store = this.#stores.get(name);
+    const written = this.good.at(-1);
+    if (written === undefined) return false;
+    const store = this.#stores.get(written);
+    // Among backups of one revision the date decides, and a clock may have been set back.
+    const name = this.good
+      .filter((each) =>
+        this.#stores.get(each) === store && revisionOf(each) === revisionOf(written)
+      )
+      .sort().at(-1)!;
     if (store && this.goodOf(store).length === 1) this.#saved.delete(store);
     const { files } = this.#drive;
     files.writeFile(BACKUPS, { name, bytes: files.readFile(BACKUPS, name).slice(0, -1) });
