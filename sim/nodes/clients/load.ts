@@ -3,7 +3,6 @@
 import type { Job } from "../operator/operator.ts";
 import type { Happening } from "../plan.ts";
 import type { Rule } from "../rules.ts";
-import { LOST_MS_MAX } from "../site/past_state.ts";
 import type { Site } from "../site/site.ts";
 import type { Load } from "../storm.ts";
 import { Ledger } from "../workloads/checkers/ledger.ts";
@@ -103,11 +102,9 @@ export class VirtualLoad implements Load {
       if (application.token !== undefined) this.#token = await createToken(root);
       if (this.#name === "first") return;
       for (const prefix of [...LEDGER_PREFIXES, ...OWN_PREFIXES]) {
-        await root.kv.deletePrefix(prefix);
+        this.ledger.firstRevision = (await root.kv.deletePrefix(prefix)).revision;
       }
     });
-    // A node that crashed sooner could serve the deleted keys to a stale read.
-    if (this.#name !== "first") await world.sleep(LOST_MS_MAX);
     if (plan.historyRevisions === null) return;
     const { program } = this.#addUser({ protocol: "etcd", discover: true });
     const watch = this.#quietWatch = new QuietWatch(this.#site, { program, ledger: this.ledger });

@@ -53,4 +53,4 @@ export class PastState {
 }
 
 /** The time before a crash whose entries a node may forget. */
-export const LOST_MS_MAX = 1_500;
+const LOST_MS_MAX = 1_500;

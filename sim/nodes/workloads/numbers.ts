@@ -88,7 +88,7 @@ export class Numbers implements Scenario {
     const { count, revision } = await client.count(prefix, consistency);
     check.fresh(revision >= least, `A read had revision ${revision} after ${least} was known`);
     this.#ledger.revision = Math.max(this.#ledger.revision, revision);
-    this.#counts.push({ prefix, count, revision });
+    if (revision >= this.#ledger.firstRevision) this.#counts.push({ prefix, count, revision });
   }
 
   /** Watches for a while, and then until the last write of that time has come. */

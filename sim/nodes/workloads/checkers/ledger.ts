@@ -73,6 +73,8 @@ export function contentsOf(entries: readonly (StoredEntry | null)[]): Contents {
 export class Ledger {
   /** The highest revision that a client knows of. */
   revision = 0;
+  /** The revision at which the ledger begins. A stale read of an earlier one sees the keys of another load. */
+  firstRevision = 0;
   readonly #histories = new Map<string, KeyHistory>();
   readonly #lastChecks: (() => void)[] = [];
   readonly #nowMs: () => number;
