@@ -47,6 +47,11 @@ export const DISASTERS: readonly Disaster[] = [
   },
 ];
 
+/** Only their dates say which of two stores came first. */
+function mayMisdateStores({ site }: Job): boolean {
+  return site.plan.faults.includes("wrong-clock");
+}
+
 async function startAnew(job: Job): Promise<number> {
   const { site, operator } = job;
   const lost = site.store;
@@ -56,14 +61,13 @@ async function startAnew(job: Job): Promise<number> {
   const hasBackup = () =>
     [...site.members].some(({ backups }) => backups.goodOf(lost.name, { above: 1 }).length > 0);
   const advice = () =>
-    job.retry(
-      "the finding about the lost store",
-      async () =>
-        hasBackup()
-          ? advisedBackupIn(await runHealth(operator, site.members)) ??
-            noResponse("No finding names the restore")
-          : null,
-    );
+    job.retry("the finding about the lost store", async () => {
+      if (!hasBackup()) return null;
+      const findings = await runHealth(operator, site.members);
+      const isNamed = findings.some(({ problem }) => problem.includes("of another store"));
+      return advisedBackupIn(findings) ??
+        (isNamed && mayMisdateStores(job) ? null : noResponse("No finding names the restore"));
+    });
   if (await advice() === null) return 0;
   while (site.store.revision <= lost.revision) {
     await operator.command((kv) =>
@@ -124,7 +128,7 @@ async function forgetVolumes(job: Job): Promise<number> {
   if (!site.plan.hasBackups) return Infinity;
   await job.pause(ROTATION_MS / 2, 1.5 * ROTATION_MS);
   const advised = advisedBackupIn(await runHealth(operator, members));
-  if (advised !== undefined && recordsHistory) {
+  if (advised !== undefined && recordsHistory && !mayMisdateStores(job)) {
     site.world.fail(
       "health",
       `The store has all its data, and health advises to restore ${advised}`,
