@@ -5,6 +5,7 @@ import { type Client, connect } from "@raftkv/client";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { type Operator, orFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
+import type { NodeRun } from "../site/node_run.ts";
 import type { Site } from "../site/site.ts";
 import { Process } from "../world/process.ts";
 import { connectOptionsOf } from "./native_client.ts";
@@ -36,7 +37,7 @@ export class Residents {
   readonly #site: Site;
   readonly #present = new Map<string, Resident>();
   /** The time since which each leader has had its quorum, without any fault. */
-  readonly #steadyMs = new Map<Machine, number>();
+  readonly #steadyMs = new WeakMap<NodeRun, number>();
   #count = 0;
   #isOver = false;
 
@@ -134,7 +135,8 @@ export class Residents {
   async #checkSameStore({ name, program, last }: Resident, next: Write): Promise<void> {
     const { world, machines } = this.#site;
     if (last === null) return;
-    const isSteady = (leader: Machine) => (this.#steadyMs.get(leader) ?? Infinity) < last.startMs;
+    const isSteady = ({ run }: Machine) =>
+      run !== null && (this.#steadyMs.get(run) ?? Infinity) < last.startMs;
     for (const leader of machines) {
       if (!isSteady(leader) || !program.endpoints.includes(leader.url)) continue;
       const curl = this.#operator.curl(leader);
@@ -152,8 +154,10 @@ export class Residents {
     const { world, machines } = this.#site;
     const isCalm = this.#isCalm();
     for (const machine of machines) {
-      if (!isCalm || !leadsQuorum(machine)) this.#steadyMs.delete(machine);
-      else if (!this.#steadyMs.has(machine)) this.#steadyMs.set(machine, world.nowMs);
+      const { run } = machine;
+      if (run === null) continue;
+      if (!isCalm || !leadsQuorum(machine)) this.#steadyMs.delete(run);
+      else if (!this.#steadyMs.has(run)) this.#steadyMs.set(run, world.nowMs);
     }
     if (!this.#isOver) world.queue.after(OBSERVE_MS, this.#observe);
   };
