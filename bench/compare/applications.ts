@@ -7,7 +7,7 @@ import { type ClientTls, putCall, rangeCall } from "./grpc.ts";
 import { type Endpoint, GrpcCaller } from "./grpc_caller.ts";
 import { HttpCaller, httpRequestOf } from "./http_caller.ts";
 import { KEYS, VALUE } from "./load.ts";
-import { Samples } from "./samples.ts";
+import { inTurn, Samples } from "./samples.ts";
 import type { Field, Running } from "./suite.ts";
 import { memoryOf, type System } from "./system.ts";
 import type { Row } from "./table.ts";
@@ -101,8 +101,7 @@ async function measureShape(
   }
   for (let round = 0; round <= rounds; round++) {
     onStep(`${shape.work}, round ${round} of ${rounds}`);
-    // Each system follows the other as often, and so meets as much of the work that it leaves.
-    for (const { system, rows, load } of round % 2 === 0 ? turns : turns.toReversed()) {
+    for (const { system, rows, load } of inTurn(turns, round)) {
       if (system.name === "etcd" && round > 0) await settle(systems);
       const leader = await system.leader();
       const { url } = shape.isAtFollower ? system.nodes.find((node) => node !== leader)! : leader;

@@ -18,7 +18,7 @@ import {
 import { GrpcCaller } from "./grpc_caller.ts";
 import { closedLoop, requestOf } from "./h2load.ts";
 import { keyOf, type LoadResult, VALUE } from "./load.ts";
-import { Samples } from "./samples.ts";
+import { inTurn, Samples } from "./samples.ts";
 import type { Field } from "./suite.ts";
 import type { System } from "./system.ts";
 import type { Row } from "./table.ts";
@@ -86,7 +86,7 @@ export async function* etcdApiRows(field: Field, works: readonly Work[]): AsyncG
     const [figures, cores] = [new Samples(), new Samples()];
     for (let round = 0; round <= rounds; round++) {
       onStep(`${work}, round ${round} of ${rounds}`);
-      for (const system of systems) {
+      for (const system of inTurn(systems, round)) {
         const { url } = await system.leader();
         if (round === 0) await prepare?.(url);
         const result = await run(url, seconds);

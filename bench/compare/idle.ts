@@ -2,22 +2,28 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { cpuShareOf } from "./cpu_time.ts";
-import { Samples } from "./samples.ts";
+import { inTurn, Samples } from "./samples.ts";
 import type { Field } from "./suite.ts";
-import { memoryOf } from "./system.ts";
+import { memoryOf, type System } from "./system.ts";
 import type { Row } from "./table.ts";
 
-/** Measures a new cluster of each system, one at a time. */
+/** Measures a new cluster of each system in each round. They idle side by side, and take the load in turn. */
 export async function* idleRows({ starts, scale, onStep }: Field): AsyncGenerator<Row> {
   const [memory, idle, afterLoad] = [new Samples(), new Samples(), new Samples()];
-  for (const start of starts) {
-    await using system = await start();
-    onStep(`${system.name}: idling for twice ${scale.idle} s`);
+  for (let round = 1; round <= scale.rounds; round++) {
+    onStep(`Idling for twice ${scale.idle} s, round ${round} of ${scale.rounds}`);
+    await using clusters = new AsyncDisposableStack();
+    const systems: System[] = [];
+    for (const start of inTurn(starts, round)) systems.push(clusters.use(await start()));
     await sleep(1_000 * scale.idle);
-    memory.add(system.name, await memoryOf(system));
-    idle.add(system.name, await cpuShareOf(system, scale.idle));
-    await system.load({ operation: "put", clients: 64, inFlight: 1, seconds: scale.seconds });
-    afterLoad.add(system.name, await cpuShareOf(system, scale.seconds));
+    await Promise.all(systems.map(async (system) => {
+      memory.add(system.name, await memoryOf(system));
+      idle.add(system.name, await cpuShareOf(system, scale.idle));
+    }));
+    for (const system of systems) {
+      await system.load({ operation: "put", clients: 64, inFlight: 1, seconds: scale.seconds });
+      afterLoad.add(system.name, await cpuShareOf(system, scale.seconds));
+    }
   }
   yield memory.row({ work: "Memory of an idle node", unit: "MiB" });
   yield idle.row({ work: "CPU of an idle cluster", unit: "ms/s" });

@@ -26,3 +26,8 @@ export class Samples {
     return Object.fromEntries([...this.#figures].map(([column, all]) => [column, summary(all)]));
   }
 }
+
+/** Returns the order of a round. Each system follows the other as often, and meets as much of its work. */
+export function inTurn<T>(turns: readonly T[], round: number): readonly T[] {
+  return round % 2 === 0 ? turns : turns.toReversed();
+}

@@ -5,7 +5,7 @@ import { keyOf, KEYS, type Load, VALUE } from "./load.ts";
 import { writeSteadily } from "./memory.ts";
 import { openLoop } from "./open_loop.ts";
 import { failover, handOver } from "./outage.ts";
-import { Samples } from "./samples.ts";
+import { inTurn, Samples } from "./samples.ts";
 import { spreadOf } from "./statistics.ts";
 import { memoryOf, type System, type SystemName } from "./system.ts";
 import type { Row } from "./table.ts";
@@ -106,7 +106,7 @@ const OUTAGES: readonly EventMeasurement[] = [
     unit: "ms",
     // Redis's replicas refuse writes.
     only: ["RaftKV", "Baseline", "etcd"],
-    rounds: ({ kills }) => Math.ceil(kills / 4),
+    rounds: ({ kills }) => kills,
     measure: handOver,
   },
 ];
@@ -155,7 +155,7 @@ async function loadRows(
   const [rates, cores, costs] = [new Samples(), new Samples(), new Samples()];
   for (let round = 0; round <= rounds; round++) {
     onStep(`${work}, round ${round} of ${rounds}`);
-    for (const system of systems) {
+    for (const system of inTurn(systems, round)) {
       if (load.isHttp2 && system.name === "Redis") continue;
       const times = watchThreads([(await system.leader()).pid!]);
       const result = await system.load({ ...load, seconds }).catch((error: Error) => {
@@ -181,7 +181,7 @@ async function eventRow(
   const figures = new Samples();
   for (let round = 1; round <= rounds(scale); round++) {
     onStep(`${work}, round ${round} of ${rounds(scale)}`);
-    for (const system of systems) {
+    for (const system of inTurn(systems, round)) {
       if (only?.includes(system.name) === false) continue;
       const figure = await event.measure(system, scale);
       if (figure !== undefined) figures.add(system.name, figure);
