@@ -55,11 +55,17 @@ function isClusterOf(node: EmptyNode, answer: RosterAnswer): boolean {
     answer.members.some(({ url }) => url === node.url);
 }
 
-/** Returns the objection in the response from the URL of `member` to an empty node, or null. */
+/**
+ * Returns the objection in the response from the URL of `member` to an empty node, or null. The node may have
+ * got data since it asked. If those name the member's directory, the node has founded no store without it.
+ */
 export function objectionIn(
   answer: RosterAnswer,
   { member, own }: { readonly member: NodeId; readonly own: Roster },
 ): Fence["kind"] | null {
+  if (own.members.some(({ id, incarnation }) => id === member && incarnation !== undefined)) {
+    return null;
+  }
   const isFromMember = hasName(answer.nodeId, member);
   if (isFromMember && provesLoss({ ...answer, nodeId: member }, own)) return "other_directory";
   if (areTwoClusters(answer, own)) {

@@ -67,6 +67,19 @@ Deno.test("a silent member delays an empty node until the wait is over, and othe
   assertEquals([empty.effects, used.effects], [["message"], ["message"]]);
 });
 
+Deno.test("a response after the node has got data counts only if its store never met the member", () => {
+  const answers = {
+    restored: ofN3("--c", { clusterId: "other", index: RESTORED_INDEX_MIN }),
+    other_cluster: ofN3("--c", { clusterId: "other" }),
+    removed: ofN3("-bc"),
+  };
+  for (const [fence, answer] of Object.entries(answers)) {
+    const [caughtUp, foundedAnew] = [guardOf("ABC", 2), guardOf("AB?", 2)];
+    for (const { guard } of [caughtUp, foundedAnew]) guard.onAnswer(N3, answer);
+    assertEquals([caughtUp.effects, foundedAnew.effects], [[], [fence]]);
+  }
+});
+
 Deno.test("a node whose damaged snapshot had its members does not count as empty", () => {
   assertEquals(guardOf("???", 0).guard.membersToAsk.length, 2);
   assertEquals(guardOf("???", 0, { isStateLost: true }).guard.membersToAsk, []);
