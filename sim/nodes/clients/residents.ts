@@ -26,6 +26,8 @@ interface Resident {
   readonly seesUnknownStore: () => boolean;
   /** Whether it has got a response before it met any stray node, and so began with the right store. */
   hasBegunRight?: boolean;
+  /** The times at which its requests began. */
+  readonly startsMs: number[];
   last: Write | null;
 }
 
@@ -107,7 +109,14 @@ export class Residents {
       this.#site.store !== store &&
       [...machines].some(({ url, run }) => run?.node && endpoints.includes(url) && !isKnown(url));
     const client = connect(connectOptionsOf(program, transport));
-    const resident: Resident = { name, program, client, last: null, seesUnknownStore };
+    const resident: Resident = {
+      name,
+      program,
+      client,
+      startsMs: [],
+      last: null,
+      seesUnknownStore,
+    };
     this.#present.set(transport, resident);
     return resident;
   }
@@ -116,12 +125,12 @@ export class Residents {
     const site = this.#site;
     const key = `resident/${++this.#count}`;
     const write = { key, startMs: site.world.nowMs };
+    user.startsMs.push(write.startMs);
     const result = await orFailure(user.client.put(key, 1));
     const strays = site.straysMetBy(user.program.process);
     if (result instanceof Failure) {
-      const seesStray = strays.some(({ seenMs }) =>
-        !user.hasBegunRight || seenMs > write.startMs - STRAY_MEMORY_MS
-      );
+      const askedMs = user.startsMs.findLast((ms) => ms <= write.startMs - STRAY_MEMORY_MS) ?? 0;
+      const seesStray = strays.some(({ seenMs }) => !user.hasBegunRight || seenMs > askedMs);
       if (result.code === "different_clusters" && (seesStray || user.seesUnknownStore())) return;
       return judgeError(site, result, { who: user.name, rule: "oneStore" });
     }
@@ -186,5 +195,5 @@ const OBSERVE_MS = 20;
 /** The time in which a client must reach the only store, although some of its endpoints are silent. */
 const FOLLOW_MS_MAX = 30_000;
 
-/** The time for which a client may refuse requests after the end of a stray node that it has met. */
+/** The time that a client needs to find that a stray node has fallen silent. Only a request makes it ask. */
 const STRAY_MEMORY_MS = 5_000;
