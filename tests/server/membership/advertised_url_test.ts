@@ -298,3 +298,23 @@ Deno.test("a move holds only for the configuration that the member has seen", as
   }).update();
   assertEquals(await expected.promise, 7);
 });
+
+Deno.test("a founder moves only once its log has the members", async () => {
+  const members = IDS.map((id) => ({ id: id as NodeId, url: `http://${id}` }));
+  const replica = { ...replicaOfN1(members, "n3"), configurationIndex: 0 as LogIndex };
+  const first = Promise.withResolvers<LogIndex | null>();
+  const updater = new AdvertisedUrlUpdater({
+    clock: systemHost.clock,
+    replica,
+    url: "http://n2",
+    isAdvertised: true,
+    signal: new AbortController().signal,
+    isOwn: () => Promise.resolve(true),
+    move: (_moves, index) => Promise.resolve(first.resolve(index)),
+    onRefused: first.reject,
+  });
+  updater.update();
+  Object.assign(replica, { configuration: configurationOf(members), configurationIndex: 1 });
+  updater.update();
+  assertEquals(await first.promise, 1);
+});
