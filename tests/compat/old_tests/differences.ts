@@ -19,6 +19,18 @@ export interface Difference {
 export const DIFFERENCES: readonly Difference[] = [
   {
     kind: "detail that no program can rely on",
+    reason: "That a new node has all its files once it has answered a write. After a slow sync " +
+      "it renames one later, at 13c6f511 too, and the test cannot delete the directory. " +
+      "Today's copies add only a wait for that file.",
+    tests: {
+      "13c6f511:tests/server/node/deleted_directory_test.ts": [
+        "a node ends, and takes no more writes, if its data directory is taken away",
+        "a snapshot that fails for the missing directory ends the node for that cause",
+      ],
+    },
+  },
+  {
+    kind: "detail that no program can rely on",
     reason:
       "That close() ends within one turn of the event loop. The program handles its rejections " +
       "only afterwards, and fails at 13c6f511 too if the nodes die after it has joined a lock's queue.",

@@ -3,11 +3,17 @@
 import { assertNotEquals, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { LostLogError } from "@raftkv/server";
+import { APPLIED_RECORD_NAME } from "../../../storage/directory/applied_record.ts";
 import { outcomeOf, Site } from "../../../tools/harness/site.ts";
 import { until } from "../../../tools/harness/until.ts";
 
 function namesIn(directory: string): string[] {
   return [...Deno.readDirSync(directory)].map(({ name }) => name);
+}
+
+/** Waits for the last file of a new node. A directory whose names change cannot be deleted or copied. */
+async function untilComplete(directory: string): Promise<void> {
+  await until("the applied record", () => namesIn(directory).includes(APPLIED_RECORD_NAME));
 }
 
 function removeAll(directory: string, pattern: RegExp): void {
@@ -37,6 +43,7 @@ Deno.test("a node ends, and takes no more writes, if its data directory is taken
       const node = await site.start();
       const kv = site.connect(node);
       await kv.put("before", 1);
+      await untilComplete(site.path("n1"));
       happen(site.path("n1"));
       await until(
         `the end of a node whose directory ${what}`,
@@ -72,6 +79,7 @@ Deno.test("a snapshot that fails for the missing directory ends the node for tha
   const node = await site.start();
   await using kv = connect({ endpoints: [node.url], discover: false });
   await kv.put("before", 1);
+  await untilComplete(site.path("n1"));
   Deno.removeSync(site.path("n1"), { recursive: true });
   const outcome = outcomeOf(kv.takeSnapshot({ timeoutMs: 1_000 }));
   await assertRejects(() => node.finished, LostLogError);
