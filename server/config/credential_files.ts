@@ -76,7 +76,7 @@ export function readToken(file: NamedFile): string {
 export function readCertificates(files: TlsFiles): Certificates {
   const { createPrivateKey, X509Certificate } = nodeCrypto();
   const cert = readChain(files.cert);
-  const key = blocksIn(readText(files.key, "key"), PRIVATE_KEY)[0] ?? "";
+  const key = readKeyPem(files.key);
   const parsed = parse(
     files.key,
     "a private key in PEM, without a password,",
@@ -98,13 +98,24 @@ export function readCertificates(files: TlsFiles): Certificates {
  * @throws {ConfigError} as {@linkcode readCertificates}, or if no handshake could carry them
  */
 export function readServerCertificates(files: TlsFiles): Certificates {
+  const last = lastValid.get(files);
+  if (last !== undefined && areUnchanged(files, last)) return last;
   const certificates = readCertificates(files);
   // The runtime sends the CAs after the chain, in one message of at most 64 KiB.
   if (certificates.cert.length + (certificates.ca?.length ?? 0) <= PEM_CHARACTERS_MAX) {
+    lastValid.set(files, certificates);
     return certificates;
   }
   const expected = "only the cluster's own CAs, not a bundle that is too large for a handshake,";
   throw unexpected(files.ca ?? files.cert, expected);
+}
+
+/** A node reads its files every second, and a key takes milliseconds to parse and match. */
+const lastValid = new WeakMap<TlsFiles, Certificates>();
+
+function areUnchanged(files: TlsFiles, { cert, key, ca }: Certificates): boolean {
+  return readChainPem(files.cert) === cert && readKeyPem(files.key) === key &&
+    (files.ca === null ? undefined : readChainPem(files.ca)) === ca;
 }
 
 /** PEM takes more than four characters for three bytes. */
@@ -117,12 +128,22 @@ const PEM_CHARACTERS_MAX = 4 / 3 * 65_536;
  */
 export function readChain(file: NamedFile): string {
   const { X509Certificate } = nodeCrypto();
+  const chain = readChainPem(file);
+  for (const block of certificatesIn(chain)) parse(file, CHAIN, () => new X509Certificate(block));
+  return chain;
+}
+
+const CHAIN = "certificates in PEM";
+
+function readKeyPem(file: NamedFile): string {
+  return blocksIn(readText(file, "key"), PRIVATE_KEY)[0] ?? "";
+}
+
+function readChainPem(file: NamedFile): string {
   const text = readText(file, "certificate");
   const blocks = certificatesIn(text);
-  const expected = "certificates in PEM";
   // A file that is still being written ends within one.
-  if (blocks.length !== text.match(/BEGIN CERTIFICATE/g)?.length) throw unexpected(file, expected);
-  for (const block of blocks) parse(file, expected, () => new X509Certificate(block));
+  if (blocks.length !== text.match(/BEGIN CERTIFICATE/g)?.length) throw unexpected(file, CHAIN);
   return blocks.join("");
 }
 
