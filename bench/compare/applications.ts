@@ -2,7 +2,7 @@
 // node.
 
 import { anyOf, type Caller, callLoop } from "./call_loop.ts";
-import { cpuShareOf, watchCpu } from "./cpu_time.ts";
+import { settle, watchCpu } from "./cpu_time.ts";
 import { type ClientTls, putCall, rangeCall } from "./grpc.ts";
 import { type Endpoint, GrpcCaller } from "./grpc_caller.ts";
 import { HttpCaller, httpRequestOf } from "./http_caller.ts";
@@ -87,7 +87,7 @@ async function measureShape(
 ) {
   const samples = () => ({ rate: new Samples(), cores: new Samples(), cpu: new Samples() });
   const figures = { HTTP: samples(), gRPC: samples(), memory: new Samples() };
-  const turns = systems.flatMap((system) => {
+  const turns = systems.map((system) => {
     // etcd always gets gRPC, and stands in the rows of both protocols.
     const isEtcd = system.name === "etcd";
     return PROTOCOLS.slice(isEtcd ? 1 : 0).map((protocol) => ({
@@ -101,7 +101,7 @@ async function measureShape(
   }
   for (let round = 0; round <= rounds; round++) {
     onStep(`${shape.work}, round ${round} of ${rounds}`);
-    for (const { system, rows, load } of inTurn(turns, round)) {
+    for (const { system, rows, load } of inTurn(turns, round).flat()) {
       if (system.name === "etcd" && round > 0) await settle(systems);
       const leader = await system.leader();
       const { url } = shape.isAtFollower ? system.nodes.find((node) => node !== leader)! : leader;
@@ -162,20 +162,5 @@ async function fill(
   using http = system.name === "etcd" ? null : await HttpCaller.connect({ url: leader.url, tls });
   for (const key of keysOf(shape)) {
     await (http?.call(httpRequestOf(system, key, shape.json)) ?? leader.put(key, shape.json));
-  }
-}
-
-/** A cluster that runs for longer in a second is not idle. One node takes more for a snapshot. */
-const IDLE_MS_MAX = 150;
-const SETTLE_CHECKS_MAX = 150;
-
-/**
- * Waits for the snapshots that RaftKV's loads have begun, so that they take no time from etcd. To stop the
- * processes instead would leave their periodic work to their next round.
- */
-async function settle(systems: readonly System[]): Promise<void> {
-  for (let checks = 0; checks < SETTLE_CHECKS_MAX; checks++) {
-    const shares = await Promise.all(systems.map((system) => cpuShareOf(system, 0.2)));
-    if (Math.max(...shares) <= IDLE_MS_MAX) return;
   }
 }

@@ -2,11 +2,12 @@
 // writers, and the time that a new member needs.
 
 import { until } from "../../tools/harness/until.ts";
+import { settle } from "./cpu_time.ts";
 import { timeOf, VALUE } from "./load.ts";
 import { openLoop, type OpenLoopResult } from "./open_loop.ts";
 import { RaftKvSystem } from "./raftkv_system.ts";
-import { Samples } from "./samples.ts";
-import type { Field } from "./suite.ts";
+import { inTurn, Samples } from "./samples.ts";
+import type { Field, Scale } from "./suite.ts";
 import { memoryOf, type System, type SystemNode } from "./system.ts";
 import type { Row } from "./table.ts";
 
@@ -15,41 +16,37 @@ export function bulkKey(number: number): string {
   return `bulk-${`${number}`.padStart(8, "0")}`;
 }
 
-/** Fills a new cluster of each system, one at a time, and measures it. */
-export async function* largeStoreRows(field: Field): AsyncGenerator<Row> {
-  const { starts, scale: { keys, rounds }, onStep } = field;
-  if (keys === 0) return;
-  const [filling, memory, restart] = [new Samples(), new Samples(), new Samples()];
-  const underLoad = new Map<string, Samples>();
-  for (const start of starts) {
-    await using system = await start();
-    const { name } = system;
-    onStep(`${name}: filling in ${keys} keys`);
-    filling.add(name, await timeOf(() => fill(system, keys)));
-    await new Promise((resolve) => setTimeout(resolve, IDLE_MS));
-    memory.add(name, await memoryOf(system));
-    onStep(`${name}: killing and starting a node`);
-    const follower = await followerOf(system);
-    for (let round = 0; round < Math.min(rounds, RESTARTS_MAX); round++) {
-      await follower.kill();
-      restart.add(name, await timeOf(() => startAgain(follower)));
+/** Fills and measures a new cluster of each system in each round, one at a time. */
+export async function* largeStoreRows({ starts, scale, onStep }: Field): AsyncGenerator<Row> {
+  if (scale.keys === 0) return;
+  const rows = new Map<string, { readonly unit: string; readonly samples: Samples }>();
+  for (let round = 1; round <= scale.rounds; round++) {
+    for (const start of inTurn(starts, round)) {
+      await using system = await start();
+      onStep(`${system.name}: a store of ${scale.keys} keys, round ${round} of ${scale.rounds}`);
+      for await (const [work, unit, figure] of measure(system, scale)) {
+        rows.getOrInsert(work, { unit, samples: new Samples() }).samples.add(system.name, figure);
+      }
     }
-    if (system instanceof RaftKvSystem) await measureUnderLoad(system, field, underLoad);
   }
-  const label = `${keys.toLocaleString("en-US")} keys`;
-  yield filling.row({ work: `Writing ${label}`, unit: "s" });
-  yield memory.row({ work: `Memory of a node, ${label}`, unit: "MiB" });
-  yield restart.row({ work: `Restart after \`kill -9\`, ${label}`, unit: "s" });
-  for (const [name, samples] of underLoad) {
-    const [work = "", unit = ""] = name.split("\t");
-    yield samples.row({ work, unit });
-  }
+  for (const [work, { unit, samples }] of rows) yield samples.row({ work, unit });
+}
+
+type Figure = readonly [work: string, unit: string, figure: number];
+
+async function* measure(system: System, scale: Scale): AsyncGenerator<Figure> {
+  const label = `${scale.keys.toLocaleString("en-US")} keys`;
+  yield [`Writing ${label}`, "s", await timeOf(() => fill(system, scale.keys))];
+  await new Promise((resolve) => setTimeout(resolve, IDLE_MS));
+  yield [`Memory of a node, ${label}`, "MiB", await memoryOf(system)];
+  const follower = await followerOf(system);
+  await follower.kill();
+  yield [`Restart after \`kill -9\`, ${label}`, "s", await timeOf(() => startAgain(follower))];
+  if (system instanceof RaftKvSystem) yield* measureUnderLoad(system, scale);
 }
 
 /** Time for a system to finish what a load left to do, before its memory counts. */
 const IDLE_MS = 5_000;
-
-const RESTARTS_MAX = 3;
 
 /** Operations of one transaction: the most that etcd takes by default. */
 const PAIRS_PER_CALL = 128;
@@ -72,12 +69,8 @@ export async function fill(system: System, keys: number): Promise<void> {
   await Promise.all(Array.from({ length: CALLS_AT_ONCE }, worker));
 }
 
-/** Measures snapshots of the leader, and then a new member, while the leader takes writes. */
-async function measureUnderLoad(
-  system: RaftKvSystem,
-  { scale, onStep }: Field,
-  figures: Map<string, Samples>,
-): Promise<void> {
+/** Measures a snapshot of the leader, and then a new member, while the leader takes writes. */
+async function* measureUnderLoad(system: RaftKvSystem, scale: Scale): AsyncGenerator<Figure> {
   const leader = await system.leader();
   let written = 0;
   const writeDuring = async (work: Promise<unknown>): Promise<OpenLoopResult> => {
@@ -90,26 +83,22 @@ async function measureUnderLoad(
     return result;
   };
   const idle = () => new Promise((resolve) => setTimeout(resolve, 2_000 * scale.seconds));
-  const add = (work: string, unit: string, figure: number) =>
-    figures.getOrInsert(`${work}\t${unit}`, new Samples()).add(system.name, figure);
+  // The snapshots that the filling and the restart have caused must be over.
+  await settle([system]);
   await writeDuring(idle());
-  for (let round = 1; round <= scale.rounds; round++) {
-    onStep(`${system.name}: writing during a snapshot, round ${round} of ${scale.rounds}`);
-    const calm = await writeDuring(idle());
-    const snapshot = timeOf(() => system.snapshot(leader));
-    const busy = await writeDuring(snapshot);
-    add("Snapshot", "s", await snapshot);
-    add("Put latency p99 without a snapshot", "ms", calm.p99Ms);
-    add("Put latency p99 during a snapshot", "ms", busy.p99Ms);
-    add("Longest put without a snapshot", "ms", calm.maxMs);
-    add("Longest put during a snapshot", "ms", busy.maxMs);
-  }
-  onStep(`${system.name}: replacing a member`);
+  const calm = await writeDuring(idle());
+  const snapshot = timeOf(() => system.snapshot(leader));
+  const busy = await writeDuring(snapshot);
+  yield ["Snapshot", "s", await snapshot];
+  yield ["Put latency p99 without a snapshot", "ms", calm.p99Ms];
+  yield ["Put latency p99 during a snapshot", "ms", busy.p99Ms];
+  yield ["Longest put without a snapshot", "ms", calm.maxMs];
+  yield ["Longest put during a snapshot", "ms", busy.maxMs];
   const follower = await followerOf(system);
   const catchUp = timeOf(() => system.replace(follower).then(ready));
   const { p99Ms } = await writeDuring(catchUp);
-  add("New member catches up", "s", await catchUp);
-  add("Put latency p99 meanwhile", "ms", p99Ms);
+  yield ["New member catches up", "s", await catchUp];
+  yield ["Put latency p99 meanwhile", "ms", p99Ms];
 }
 
 async function followerOf(system: System): Promise<SystemNode> {

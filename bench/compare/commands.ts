@@ -3,7 +3,7 @@
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { bulkKey, fill } from "./bulk.ts";
 import { keyOf, timeOf, VALUE } from "./load.ts";
-import { Samples } from "./samples.ts";
+import { inTurn, Samples } from "./samples.ts";
 import type { Field } from "./suite.ts";
 import type { System } from "./system.ts";
 import type { Row } from "./table.ts";
@@ -21,7 +21,7 @@ export async function* commandRows({ starts, scale, onStep }: Field): AsyncGener
   for (const system of systems) await (await system.leader()).put(keyOf(1), VALUE);
   // The first run fills the caches.
   for (let run = 0; run <= RUNS * scale.rounds; run++) {
-    for (const system of systems) {
+    for (const system of inTurn(systems, run)) {
       const seconds = await system.command?.(["get", keyOf(1)]);
       if (run > 0 && seconds !== undefined) gets.add(system.name, 1_000 * seconds);
     }
@@ -41,7 +41,7 @@ async function importRows(
   const [imported, written] = [new Samples(), new Samples()];
   for (let round = 0; round <= scale.rounds; round++) {
     onStep(`Importing ${count} keys, round ${round} of ${scale.rounds}`);
-    for (const system of systems) {
+    for (const system of inTurn(systems, round)) {
       const importSeconds = await system.command!(["import", path, "--yes"])!;
       const writeSeconds = await timeOf(() => fill(system, count));
       if (round === 0) continue;

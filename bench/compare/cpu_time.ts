@@ -29,3 +29,18 @@ function runningTimesOf(pid: number): [thread: string, runningMs: number][] {
     }
   });
 }
+
+/** A cluster that runs for longer in a second is not idle. One node takes more for a snapshot. */
+const IDLE_MS_MAX = 150;
+const SETTLE_CHECKS_MAX = 150;
+
+/**
+ * Waits for the snapshots that RaftKV's loads have begun, so that they take no time from the next load. To
+ * stop the processes instead would leave their periodic work to their next round.
+ */
+export async function settle(systems: readonly System[]): Promise<void> {
+  for (let checks = 0; checks < SETTLE_CHECKS_MAX; checks++) {
+    const shares = await Promise.all(systems.map((system) => cpuShareOf(system, 0.2)));
+    if (Math.max(...shares) <= IDLE_MS_MAX) return;
+  }
+}

@@ -27,7 +27,11 @@ export class Samples {
   }
 }
 
-/** Returns the order of a round. Each system follows the other as often, and meets as much of its work. */
+/**
+ * Returns the order of a round. A system meets the unfinished work of the one before it. So in any four
+ * rounds the first two, RaftKV and its baseline, have the same places and follow each other as often.
+ */
 export function inTurn<T>(turns: readonly T[], round: number): readonly T[] {
-  return round % 2 === 0 ? turns : turns.toReversed();
+  const order = round % 4 < 2 ? turns : [...turns.slice(0, 2).toReversed(), ...turns.slice(2)];
+  return round % 2 === 0 ? order : order.toReversed();
 }

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { LAST_RELEASE } from "../../bench/compare/baseline.ts";
-import { Samples } from "../../bench/compare/samples.ts";
+import { inTurn, Samples } from "../../bench/compare/samples.ts";
 import { quantile, spreadOf } from "../../bench/compare/statistics.ts";
 import { figure, ratioTo, type Row, standingTo, tableOf } from "../../bench/compare/table.ts";
 import { RELEASES } from "../compat/release.ts";
@@ -80,4 +80,15 @@ Deno.test("It is a tie unless one system wins every round by more than 5%", () =
 
 Deno.test("The default baseline is the last release", () => {
   assertEquals(LAST_RELEASE, RELEASES.at(-1));
+});
+
+Deno.test("In four rounds RaftKV and its baseline follow the same systems", () => {
+  for (const others of [[], ["etcd"], ["etcd", "Redis"]]) {
+    const turns = [1, 2, 3, 4].flatMap((round) => inTurn(["RaftKV", "Baseline", ...others], round));
+    const before = (own: string) =>
+      turns.flatMap((name, at) => name === own ? [turns.at(at - 1)!] : [])
+        .map((name) => others.includes(name) ? name : name === own ? "itself" : "its rival")
+        .sort();
+    assertEquals(before("RaftKV"), before("Baseline"));
+  }
 });
