@@ -156,7 +156,7 @@ async function bench(): Promise<number> {
     try {
       for await (const row of rowsOf({ starts, scale, onStep }, site)) rows.push(row);
     } catch (error) {
-      // The other tables have clusters of their own, and take half an hour.
+      // The other tables have clusters of their own, and take an hour.
       console.error(`Cannot finish the table "${setup.title}":`, error);
       exitCode = 1;
     }
