@@ -4,7 +4,7 @@ import { parseArgs } from "@std/cli/parse-args";
 import { run } from "../tools/harness/run.ts";
 import { Site } from "../tools/harness/site.ts";
 import { TemporaryDirectory } from "../tools/harness/temporary_directory.ts";
-import { applicationRows } from "./compare/applications.ts";
+import { applicationRows, CHECK_SHAPES, SHAPES } from "./compare/applications.ts";
 import { buildCommit, hasCommit, LAST_RELEASE } from "./compare/baseline.ts";
 import { largeStoreRows } from "./compare/bulk.ts";
 import { commandRows } from "./compare/commands.ts";
@@ -96,7 +96,11 @@ const OUTAGES = SETUPS.map((setup): Question => ({
 const QUESTIONS: readonly Question[] = [
   {
     setup: APPLICATIONS,
-    rows: (field, site) => applicationRows(field, { tls: { ca: site.read("ca.crt") } }),
+    rows: (field, site) =>
+      applicationRows(field, {
+        tls: { ca: site.read("ca.crt") },
+        shapes: flags.check ? CHECK_SHAPES : SHAPES,
+      }),
   },
   ...SETUPS.map((setup): Question => ({
     setup,

@@ -1,7 +1,8 @@
 // Requests as applications send them: documents and small values, to many keys, from few clients, at any
 // node.
 
-import { anyOf, type Caller, callLoop } from "./call_loop.ts";
+import { alternate } from "./alternation.ts";
+import { anyOf, type Caller, type CallLoop, connectLoop } from "./call_loop.ts";
 import { settle, watchCpu } from "./cpu_time.ts";
 import { type ClientTls, putCall, rangeCall } from "./grpc.ts";
 import { type Endpoint, GrpcCaller } from "./grpc_caller.ts";
@@ -55,6 +56,12 @@ export const SHAPES: readonly Shape[] = [
   { ...LARGE, work: "Puts of 100 KB, 4 clients", clients: 4, warmUpRequests: 4_000 },
 ];
 
+/** The loads for two builds alone. Those warm up together, so their compilers need not finish. */
+export const CHECK_SHAPES: readonly Shape[] = SHAPES.map((shape) => ({
+  ...shape,
+  warmUpRequests: Math.min(shape.warmUpRequests ?? 1, 3_000),
+}));
+
 const PROTOCOLS = ["HTTP", "gRPC"] as const;
 type Protocol = typeof PROTOCOLS[number];
 
@@ -80,77 +87,106 @@ export async function* applicationRows(
   yield* costs;
 }
 
-/** Measures a load in rounds, after one that does not count. */
+/** Measures a load in rounds, after a warm-up. */
 async function measureShape(
   { systems, scale: { rounds, seconds }, onStep }: Running,
   { shape, tls }: { shape: Shape; tls: ClientTls },
 ) {
   const samples = () => ({ rate: new Samples(), cores: new Samples(), cpu: new Samples() });
   const figures = { HTTP: samples(), gRPC: samples(), memory: new Samples() };
-  const turns = systems.map((system) => {
-    // etcd always gets gRPC, and stands in the rows of both protocols.
-    const isEtcd = system.name === "etcd";
-    return PROTOCOLS.slice(isEtcd ? 1 : 0).map((protocol) => ({
-      system,
-      rows: isEtcd ? PROTOCOLS : [protocol],
-      load: loadOf(shape, { protocol, system }),
-    }));
-  });
+  const builds = systems.filter(({ name }) => name !== "etcd");
+  const groupOf = (members: readonly System[], protocol: Protocol) =>
+    members.map((system) => targetOf(shape, { protocol, system, tls }));
+  const groups = [
+    ...PROTOCOLS.map((protocol) => ({ rows: [protocol], targets: groupOf(builds, protocol) })),
+    // etcd runs by itself, or RaftKV's snapshots would take its time. It stands in the rows of both protocols.
+    ...systems.filter(({ name }) => name === "etcd")
+      .map((etcd) => ({ rows: PROTOCOLS, targets: groupOf([etcd], "gRPC") })),
+  ];
   if (shape.operation === "get") {
     for (const system of systems) await fill(system, { shape, tls });
   }
-  for (let round = 0; round <= rounds; round++) {
+  onStep(`${shape.work}, warming up`);
+  for (const { rows, targets } of groups) {
+    const requests = (shape.warmUpRequests ?? 1) * rows.length / PROTOCOLS.length;
+    await warmUp(targets, { requests, seconds });
+  }
+  for (let round = 1; round <= rounds; round++) {
     onStep(`${shape.work}, round ${round} of ${rounds}`);
-    for (const { system, rows, load } of inTurn(turns, round).flat()) {
-      if (system.name === "etcd" && round > 0) await settle(systems);
-      const leader = await system.leader();
-      const { url } = shape.isAtFollower ? system.nodes.find((node) => node !== leader)! : leader;
-      const run = () => load({ url, tls, token: system.token }, seconds);
-      if (round === 0) {
-        let left = (shape.warmUpRequests ?? 1) * rows.length / PROTOCOLS.length;
-        while (left > 0) left -= (await run()).count;
-        continue;
+    for (const { rows, targets } of inTurn(groups, round)) {
+      if (targets.some(({ system }) => system.name === "etcd")) await settle(systems);
+      for (const { system, ...result } of await runRound(inTurn(targets, round), seconds)) {
+        for (const { rate, cores, cpu } of rows.map((protocol) => figures[protocol])) {
+          rate.add(system.name, result.rate);
+          cores.add(system.name, result.generatorCores);
+          cpu.add(system.name, result.cpuUs);
+        }
       }
-      const result = await run();
-      for (const { rate, cores, cpu } of rows.map((protocol) => figures[protocol])) {
-        rate.add(system.name, result.rate);
-        cores.add(system.name, result.generatorCores);
-        cpu.add(system.name, result.cpuUs);
-      }
-      figures.memory.add(system.name, await memoryOf(system));
     }
+    for (const system of systems) figures.memory.add(system.name, await memoryOf(system));
   }
   return figures;
+}
+
+/** A cluster, and the clients of one shape and protocol. */
+interface Target {
+  readonly system: System;
+  readonly connect: () => Promise<CallLoop>;
+}
+
+/** Runs rounds until each cluster has served a number of requests. */
+async function warmUp(
+  targets: readonly Target[],
+  { requests, seconds }: { requests: number; seconds: number },
+): Promise<void> {
+  for (let left = requests; left > 0;) {
+    const results = await runRound(targets, seconds);
+    left -= Math.min(...results.map(({ count }) => count));
+  }
+}
+
+/** Loads clusters in short turns. The CPU time of each includes its work between its turns. */
+async function runRound(targets: readonly Target[], seconds: number) {
+  using owned = new DisposableStack();
+  const loops: CallLoop[] = [];
+  for (const { connect } of targets) loops.push(owned.use(await connect()));
+  const watched = targets.map(({ system }) => ({ system, ranMs: watchCpu(system) }));
+  return (await alternate(loops, seconds)).map((result, at) => {
+    const { system, ranMs } = watched[at]!;
+    return { ...result, system, cpuUs: 1_000 * ranMs() / result.count };
+  });
 }
 
 function keysOf({ keys, json }: Shape): string[] {
   return Array.from({ length: keys }, (_, number) => `size-${json.length}/key-${number}`);
 }
 
-/** Encodes the requests of a shape, and returns the function that sends them. */
-function loadOf(shape: Shape, { protocol, system }: { protocol: Protocol; system: System }) {
+/** Encodes the requests of a shape for a cluster. */
+function targetOf(
+  shape: Shape,
+  { protocol, system, tls }: { protocol: Protocol; system: System; tls: ClientTls },
+): Target {
   const { json, clients } = shape;
   const isPut = shape.operation === "put";
-  const loop = <Call>(calls: Call[], connect: (endpoint: Endpoint) => Promise<Caller<Call>>) => {
-    return async (endpoint: Endpoint, seconds: number) => {
-      let ranMs = () => NaN;
-      const result = await callLoop({
+  const target = <Call>(calls: Call[], connect: (endpoint: Endpoint) => Promise<Caller<Call>>) => ({
+    system,
+    async connect() {
+      const leader = await system.leader();
+      const { url } = shape.isAtFollower ? system.nodes.find((node) => node !== leader)! : leader;
+      return await connectLoop({
         clients,
         inFlight: 1,
-        seconds,
-        connect: () => connect(endpoint),
-        onConnected: () => ranMs = watchCpu(system),
+        connect: () => connect({ url, tls, token: system.token }),
         calls: () => anyOf(calls),
       });
-      return { ...result, cpuUs: 1_000 * ranMs() / result.count };
-    };
-  };
+    },
+  });
   const requestOf = (key: string) => httpRequestOf(system, key, isPut ? json : undefined);
   const callOf = (key: string) =>
     isPut ? putCall(key, json) : { ...rangeCall(key), responseBytesMin: json.length };
   return protocol === "HTTP"
-    ? loop(keysOf(shape).map(requestOf), HttpCaller.connect)
-    : loop(keysOf(shape).map(callOf), GrpcCaller.connect);
+    ? target(keysOf(shape).map(requestOf), HttpCaller.connect)
+    : target(keysOf(shape).map(callOf), GrpcCaller.connect);
 }
 
 /** Writes each key of a shape; to RaftKV as JSON. */

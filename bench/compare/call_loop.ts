@@ -12,41 +12,55 @@ export interface Caller<Call> extends Disposable {
 /** Yields the calls of one caller, and gets the response to each. */
 export type Calls<Call> = Generator<Call, never, Uint8Array>;
 
-/** The callers of a loop. */
-export interface CallLoad<Call> extends Pick<Load, "clients" | "inFlight" | "seconds"> {
+/** The callers of a loop. Each client has a connection, which `inFlight` callers share. */
+export interface CallLoad<Call> extends Pick<Load, "clients" | "inFlight"> {
   readonly connect: () => Promise<Caller<Call>>;
-  /** Called before the first call. */
-  readonly onConnected?: () => void;
   /** Starts one caller. */
   readonly calls: () => Calls<Call>;
 }
 
-/**
- * Loads one node. Each client has a connection, which `inFlight` callers share.
- *
- * @throws if a call fails
- */
-export async function callLoop<Call>(
-  { clients, inFlight, seconds, connect, onConnected, calls }: CallLoad<Call>,
-): Promise<LoadResult & { readonly count: number }> {
-  using owned = new DisposableStack();
+/** The connected clients of one node. */
+export interface CallLoop extends Disposable {
+  /** Lets each caller call until the time is over, at least once. Rejects if a call fails. */
+  run(seconds: number): Promise<LoadResult & { readonly count: number }>;
+}
+
+/** Connects the clients of a load. */
+export async function connectLoop<Call>(
+  { clients, inFlight, connect, calls }: CallLoad<Call>,
+): Promise<CallLoop> {
+  using connecting = new DisposableStack();
   const connections: Caller<Call>[] = [];
-  while (connections.length < clients) connections.push(owned.use(await connect()));
-  onConnected?.();
-  const untilMs = performance.now() + seconds * 1_000;
-  let count = 0;
-  const callOn = async (connection: Caller<Call>, latencies: number[]) => {
-    const own = calls();
-    for (let call = own.next().value, startMs; (startMs = performance.now()) < untilMs;) {
-      call = own.next(await connection.call(call)).value;
-      count = latencies.push(performance.now() - startMs);
-    }
+  while (connections.length < clients) connections.push(connecting.use(await connect()));
+  const callers = connections.flatMap((each) => Array.from({ length: inFlight }, () => each));
+  const owned = connecting.move();
+  return {
+    async run(seconds) {
+      const untilMs = performance.now() + seconds * 1_000;
+      let count = 0;
+      const result = await measured(async (latencies) => {
+        await Promise.all(callers.map(async (caller) => {
+          const own = calls();
+          let call = own.next().value;
+          do {
+            const startMs = performance.now();
+            call = own.next(await caller.call(call)).value;
+            count = latencies.push(performance.now() - startMs);
+          } while (performance.now() < untilMs);
+        }));
+      });
+      return { ...result, count };
+    },
+    [Symbol.dispose]: () => owned.dispose(),
   };
-  const result = await measured(async (latencies) => {
-    const callers = connections.flatMap((each) => Array.from({ length: inFlight }, () => each));
-    await Promise.all(callers.map((connection) => callOn(connection, latencies)));
-  });
-  return { ...result, count };
+}
+
+/** Loads one node once, on new connections. */
+export async function callLoop<Call>(
+  load: CallLoad<Call> & Pick<Load, "seconds">,
+): Promise<LoadResult> {
+  using loop = await connectLoop(load);
+  return await loop.run(load.seconds);
 }
 
 /** Yields calls in random order. */
