@@ -253,7 +253,7 @@ function cuttable(target: string) {
 }
 
 Deno.test("an EventSource that lost its connection goes on where it was, by itself", async () => {
-  const flags = { data: ":memory:", port: "0", host: "127.0.0.1" };
+  const flags = { data: ":memory:", listen: "127.0.0.1:0" };
   const node = await startNode(loadNodeConfig({ flags, env: {}, file: null }));
   const way = cuttable(node.url);
   const put = async (value: number) => {
@@ -303,7 +303,7 @@ Deno.test("a client that leaves is waited for no longer", async () => {
 });
 
 Deno.test("a watch over a socket ends with its node, and holds it up no longer than that", async () => {
-  const flags = { data: ":memory:", port: "0", host: "127.0.0.1" };
+  const flags = { data: ":memory:", listen: "127.0.0.1:0" };
   const node = await startNode(loadNodeConfig({ flags, env: {}, file: null }));
   const body = '{"value":1}';
   const put = await fetch(`${node.url}/v1/kv/a?ttl=60`, { method: "PUT", body });

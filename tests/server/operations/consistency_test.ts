@@ -35,7 +35,7 @@ for (
   ] as const
 ) {
   Deno.test(`with ${what}, each answer says what it rests on over HTTP and WebSocket`, async () => {
-    const given = { data: ":memory:", port: "0", host: "127.0.0.1", ...flags };
+    const given = { data: ":memory:", listen: "127.0.0.1:0", ...flags };
     const node = await startNode(loadNodeConfig({ flags: given, env: {}, file: null }));
     const put = await fetch(`${node.url}/v1/kv/a`, { method: "PUT", body: '{"value":1}' });
     assertEquals(put.status, 200, await put.text());
