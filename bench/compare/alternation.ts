@@ -1,31 +1,25 @@
 // Loads that take short turns. The speed of a shared core can halve from one second to the next, so
 // only such loads meet the same machine.
 
-import type { LoadResult } from "./load.ts";
+import type { CallLoop, Extent, LoopResult } from "./call_loop.ts";
 
 /** A turn has several requests of each client, and is short beside the changes of the machine. */
 const TURN_SECONDS = 0.1;
 
-/** The result of one or more turns of a load. */
-export interface Throughput extends Pick<LoadResult, "rate" | "generatorCores"> {
-  /** The number of responses. */
-  readonly count: number;
-}
-
-/** A load whose clients stay connected between its turns. */
-interface ConnectedLoad {
-  run(seconds: number): Promise<Throughput>;
-}
-
-/** Runs one load at a time, until they have had `seconds` on average. Returns the result of each. */
+/**
+ * Runs one load at a time, until they have had `seconds` on average. Returns the result of each. All send as
+ * many requests as the first, so their clusters keep the same history and write the same snapshots.
+ */
 export async function alternate(
-  loads: readonly ConnectedLoad[],
+  loads: readonly Pick<CallLoop, "run">[],
   seconds: number,
-): Promise<Throughput[]> {
+): Promise<Pick<LoopResult, "count" | "rate" | "generatorCores">[]> {
   const sums = loads.map((load) => ({ load, count: 0, seconds: 0, generatorSeconds: 0 }));
   for (let leftSeconds = seconds * loads.length; leftSeconds > 0;) {
+    let turn: Extent = { seconds: TURN_SECONDS };
     for (const sum of sums) {
-      const { count, rate, generatorCores } = await sum.load.run(TURN_SECONDS);
+      const { count, rate, generatorCores }: LoopResult = await sum.load.run(turn);
+      turn = { count };
       const turnSeconds = count / rate;
       sum.count += count;
       sum.seconds += turnSeconds;

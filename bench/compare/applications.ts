@@ -140,8 +140,8 @@ async function warmUp(
   { requests, seconds }: { requests: number; seconds: number },
 ): Promise<void> {
   for (let left = requests; left > 0;) {
-    const results = await runRound(targets, seconds);
-    left -= Math.min(...results.map(({ count }) => count));
+    const [first] = await runRound(targets, seconds);
+    left -= first!.count;
   }
 }
 

@@ -19,10 +19,19 @@ export interface CallLoad<Call> extends Pick<Load, "clients" | "inFlight"> {
   readonly calls: () => Calls<Call>;
 }
 
+/** The length of a run: a time, or a number of calls. */
+export type Extent = { readonly seconds: number } | { readonly count: number };
+
+/** The result of a run. */
+export interface LoopResult extends LoadResult {
+  /** The number of responses. */
+  readonly count: number;
+}
+
 /** The connected clients of one node. */
 export interface CallLoop extends Disposable {
-  /** Lets each caller call until the time is over, at least once. Rejects if a call fails. */
-  run(seconds: number): Promise<LoadResult & { readonly count: number }>;
+  /** Lets each caller call until the run is over, at least once. Rejects if a call fails. */
+  run(extent: Extent): Promise<LoopResult>;
 }
 
 /** Connects the clients of a load. */
@@ -35,18 +44,22 @@ export async function connectLoop<Call>(
   const callers = connections.flatMap((each) => Array.from({ length: inFlight }, () => each));
   const owned = connecting.move();
   return {
-    async run(seconds) {
-      const untilMs = performance.now() + seconds * 1_000;
+    async run(extent) {
+      const sinceMs = performance.now();
       let count = 0;
+      const isOver = "count" in extent
+        ? () => count >= extent.count
+        : () => performance.now() - sinceMs >= extent.seconds * 1_000;
       const result = await measured(async (latencies) => {
         await Promise.all(callers.map(async (caller) => {
           const own = calls();
           let call = own.next().value;
           do {
+            count += 1;
             const startMs = performance.now();
             call = own.next(await caller.call(call)).value;
-            count = latencies.push(performance.now() - startMs);
-          } while (performance.now() < untilMs);
+            latencies.push(performance.now() - startMs);
+          } while (!isOver());
         }));
       });
       return { ...result, count };
@@ -60,7 +73,7 @@ export async function callLoop<Call>(
   load: CallLoad<Call> & Pick<Load, "seconds">,
 ): Promise<LoadResult> {
   using loop = await connectLoop(load);
-  return await loop.run(load.seconds);
+  return await loop.run({ seconds: load.seconds });
 }
 
 /** Yields calls in random order. */

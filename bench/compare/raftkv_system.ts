@@ -78,9 +78,22 @@ export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
     // Deno takes 50 MiB more at the first start of a program, until it has cached its analysis.
     await runOrThrow(Deno.execPath(), [...RUN, this.path(BUNDLE), "--version"]);
     await super.startNodes();
-    const leader = await this.leader();
+    const leader = await this.#electMiddleNode();
     if (isSecure) await this.#useTokenOf(leader);
     if (hasClientCertificates) await this.#bindCertificate(leader);
+  }
+
+  /**
+   * Gives all clusters the same leader, since the two ends of a link differ in cost. The node with the middle
+   * id dials one peer and accepts the other.
+   */
+  #electMiddleNode(): Promise<RaftKvNode> {
+    const { id } = this.nodes[1]!;
+    return until(`${id} to lead`, async () => {
+      const leader = await this.leader();
+      if (leader.id === id) return leader;
+      await this.#admin.call(`${leader.url}/cluster/leader`, "POST", { member: id });
+    });
   }
 
   /** Creates the token of the loads. */

@@ -1,6 +1,6 @@
 // The result as a table for documents.
 
-import type { Spread } from "./statistics.ts";
+import { type Spread, spreadOf } from "./statistics.ts";
 import type { BySystem, SystemName } from "./system.ts";
 
 /** One line of the result. */
@@ -15,10 +15,20 @@ export interface Row {
   readonly generatorCores: BySystem<number>;
 }
 
-/** Returns RaftKV's median divided by that of another column; null if either is absent. */
-export function ratioTo(column: SystemName, { figures }: Row): number | null {
-  const [own, other] = [figures.RaftKV, figures[column]];
-  return own === undefined || other === undefined ? null : own.median / other.median;
+/**
+ * Divides RaftKV's figure by that of another column in each round; null if either is absent. Only figures of
+ * one round are compared, since the speed of a shared host drifts.
+ */
+function ratiosTo(column: SystemName, { rounds }: Row): number[] | null {
+  const [own, other] = [rounds.RaftKV, rounds[column]];
+  if (own === undefined || other === undefined) return null;
+  return own.slice(0, other.length).map((figure, round) => figure / other[round]!);
+}
+
+/** Returns the median of the rounds' ratios of RaftKV to another column; null if either is absent. */
+export function ratioTo(column: SystemName, row: Row): number | null {
+  const ratios = ratiosTo(column, row);
+  return ratios === null ? null : spreadOf(ratios).median;
 }
 
 /** A smaller difference in a round decides nothing. */
@@ -26,17 +36,11 @@ const TIE_SHARE = 0.05;
 
 /**
  * Compares RaftKV with another column; null if either is absent. It is a tie unless one of them wins every
- * round by more than 5%. Only figures of one round are compared, since the speed of a shared host drifts.
+ * round by more than 5%.
  */
-export function standingTo(
-  column: SystemName,
-  { rounds, unit }: Row,
-): "ahead" | "tie" | "behind" | null {
-  const [own, other] = [rounds.RaftKV, rounds[column]];
-  if (own === undefined || other === undefined) return null;
-  const gains = own.slice(0, other.length).map((figure, round) =>
-    (figure / other[round]! - 1) * (unit === "1/s" ? 1 : -1)
-  );
+export function standingTo(column: SystemName, row: Row): "ahead" | "tie" | "behind" | null {
+  const gains = ratiosTo(column, row)?.map((ratio) => row.unit === "1/s" ? ratio - 1 : 1 - ratio);
+  if (gains === undefined) return null;
   if (gains.every((gain) => gain > TIE_SHARE)) return "ahead";
   return gains.every((gain) => gain < -TIE_SHARE) ? "behind" : "tie";
 }

@@ -12,7 +12,7 @@ const ROW: Row = {
     RaftKV: { median: 300, min: 200, max: 400 },
     etcd: { median: 100, min: 90, max: 110 },
   },
-  rounds: {},
+  rounds: { RaftKV: [200, 300, 400], etcd: [90, 100, 110] },
   generatorCores: {},
 };
 
@@ -40,14 +40,19 @@ Deno.test("Samples become a row with the spread of each column", () => {
   });
 });
 
-Deno.test("A ratio needs the medians of both systems", () => {
+Deno.test("A ratio needs the rounds of both systems", () => {
   assertEquals(ratioTo("etcd", ROW), 3);
   assertEquals(ratioTo("Redis", ROW), null);
-  assertEquals(ratioTo("etcd", { ...ROW, figures: {} }), null);
+  assertEquals(ratioTo("etcd", { ...ROW, rounds: {} }), null);
+});
+
+Deno.test("A ratio stays when the machine slows down in the middle round", () => {
+  const rounds = { RaftKV: [90, 90, 45], Baseline: [100, 50, 50] };
+  assertEquals(ratioTo("Baseline", { ...ROW, rounds }), 0.9);
 });
 
 Deno.test("The table has a column for each system measured, and the ratio to etcd", () => {
-  const rows = [ROW, { ...ROW, work: "GET", figures: {} }];
+  const rows = [ROW, { ...ROW, work: "GET", figures: {}, rounds: {} }];
   assertEquals(
     tableOf(rows).split("\n").map((line) => line.replaceAll(/ +/g, " ")),
     [
