@@ -40,7 +40,8 @@ export async function openWire(url: URL, options: WireOptions): Promise<Wire> {
     for (let size; (size = await connection.read(input.space)) !== null;) input.received(size);
     throw CLOSED;
   };
-  read().catch(onFailure);
+  // The next write fails, too, in case no call is waiting.
+  read().catch(onFailure).finally(() => end(connection));
   return {
     write: (bytes) => writeAll(connection, bytes).catch(onFailure),
     [Symbol.dispose]: () => end(connection),
