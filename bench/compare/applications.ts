@@ -38,8 +38,9 @@ const MEDIUM = { operation: "put", json: documentOf(4_096), keys: 1_000 } as con
 const LARGE = { operation: "put", json: documentOf(100_000), keys: 100 } as const;
 
 /**
- * The loads, in their order. The first load of a node warms up its compiler. The last one fills the history
- * first: until then, the faster system takes more memory.
+ * The loads, in their order. The small puts warm up the compiler: with few clients, also for the code that
+ * runs once for a batch. The last load fills the history first: until then, the faster system takes more
+ * memory.
  */
 export const SHAPES: readonly Shape[] = [
   { ...SMALL, work: "Small puts, 64 clients", clients: 64, warmUpRequests: 60_000 },
@@ -50,7 +51,7 @@ export const SHAPES: readonly Shape[] = [
     isAtFollower: true,
     warmUpRequests: 40_000,
   },
-  { ...SMALL, work: "Small puts, 4 clients", clients: 4 },
+  { ...SMALL, work: "Small puts, 4 clients", clients: 4, warmUpRequests: 40_000 },
   { ...MEDIUM, work: "Puts of 4 KB, 16 clients", clients: 16 },
   { ...LARGE, work: "Gets of 100 KB, 4 clients", clients: 4, operation: "get" },
   { ...LARGE, work: "Puts of 100 KB, 4 clients", clients: 4, warmUpRequests: 4_000 },
@@ -59,7 +60,7 @@ export const SHAPES: readonly Shape[] = [
 /** The loads for two builds alone. Those warm up together, so their compilers need not finish. */
 export const CHECK_SHAPES: readonly Shape[] = SHAPES.map((shape) => ({
   ...shape,
-  warmUpRequests: Math.min(shape.warmUpRequests ?? 1, 3_000),
+  warmUpRequests: Math.min(shape.warmUpRequests ?? 1, 1_000),
 }));
 
 const PROTOCOLS = ["HTTP", "gRPC"] as const;
