@@ -19,15 +19,20 @@ export function requestOf(call: GrpcCall): RepeatedRequest {
   return { ...call, headers: ["content-type: application/grpc", "te: trailers"], isHttp1: false };
 }
 
+/** The rate at which a slow host admits clients while it serves the earlier ones. */
+const HANDSHAKES_PER_SECOND_MIN = 64;
+
 /**
- * Loads one node.
+ * Loads one node, for at least as long as its clients may need to connect.
  *
  * @throws if requests fail
  */
 export async function closedLoop(
   url: string,
-  { request, clients, inFlight, seconds }: Clients & { readonly request: RepeatedRequest },
+  { request, clients, inFlight, ...load }: Clients & { readonly request: RepeatedRequest },
 ): Promise<LoadResult> {
+  // h2load never stops a client that is still in its handshake when the time is over.
+  const seconds = Math.max(load.seconds, Math.ceil(clients / HANDSHAKES_PER_SECOND_MIN));
   const flags = ["-D", `${seconds}`, "-c", `${clients}`, "-m", `${inFlight}`];
   return await run(url, { request, flags, seconds });
 }
