@@ -99,7 +99,7 @@ const QUESTIONS: readonly Question[] = [
     rows: (field, site) =>
       applicationRows(field, {
         tls: { ca: site.read("ca.crt") },
-        shapes: flags.check ? CHECK_SHAPES : SHAPES,
+        shapes: flags.check || flags.short ? CHECK_SHAPES : SHAPES,
       }),
   },
   ...SETUPS.map((setup): Question => ({

@@ -57,7 +57,7 @@ export const SHAPES: readonly Shape[] = [
   { ...LARGE, work: "Puts of 100 KB, 4 clients", clients: 4, warmUpRequests: 4_000 },
 ];
 
-/** The loads for two builds alone. Those warm up together, so their compilers need not finish. */
+/** The loads of a short run. Two builds warm up together, so their compilers need not finish. */
 export const CHECK_SHAPES: readonly Shape[] = SHAPES.map((shape) => ({
   ...shape,
   warmUpRequests: Math.min(shape.warmUpRequests ?? 1, 1_000),
