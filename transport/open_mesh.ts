@@ -5,6 +5,7 @@ import { type ClientOptions, WebSocket } from "ws";
 import { FRAME_BYTES_MAX } from "./frame.ts";
 import { type Mesh, type MeshOptions as SocketMeshOptions, openMeshOver } from "./mesh.ts";
 import { type DialPeer, type PeerSocket, peerSocketOfWs } from "./peer_socket.ts";
+import { addressOf, connectTcp, hasTls } from "./tcp.ts";
 import { connectTls, type ConnectTlsOptions } from "./tls/connect.ts";
 
 /** The options of a mesh over WebSockets. */
@@ -60,12 +61,14 @@ export function dialWsWith(
 ): PeerSocket {
   const ended = new AbortController();
   const createConnection: ClientOptions["createConnection"] = (_options, onDone) => {
-    connectTls(url, { ...tls, protocol: "http/1.1", signal: ended.signal, onServer })
-      .then((socket) => onDone(null, socket), (error) => ended.signal.aborted || onDone(error));
+    const { signal } = ended;
+    const connecting = hasTls(url)
+      ? connectTls(url, { ...tls, protocol: "http/1.1", signal, onServer })
+      : connectTcp(addressOf(url), signal);
+    connecting.then((socket) => onDone(null, socket), (error) => signal.aborted || onDone(error));
   };
-  const isSecure = ["wss:", "https:"].includes(URL.parse(url)?.protocol ?? "");
   const webSocket = new WebSocket(url, {
-    ...isSecure ? { createConnection } : {},
+    ...url.startsWith("ws+unix:") ? {} : { createConnection },
     headers,
     perMessageDeflate: false,
     maxPayload: FRAME_BYTES_MAX,

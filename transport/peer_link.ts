@@ -40,13 +40,16 @@ export interface LinkReport {
 /** The reason why an attempt or a link ended. */
 interface Failure {
   readonly reason: string;
-  /** Whether the peer answered and the handshake failed, which an operator must repair. */
+  /** Whether the handshake or the lookup failed, which an operator must repair. */
   readonly refused: boolean;
   /** Whether the peer refused because its own attempt is succeeding at the same time. */
   readonly isCrossing?: boolean;
 }
 
 const NOT_DIALED = "This node must dial the peer at its URL";
+
+/** The most failures that are reported in one outage. */
+const REPORTS_MAX = 16;
 
 /** The link to one peer. */
 export class PeerLink {
@@ -76,8 +79,8 @@ export class PeerLink {
   #channel: Channel | null = null;
   #cancelTimer: () => void = () => {};
   #failure: Failure | null = null;
-  /** The failure last reported since the link was last up. */
-  #reported: string | null = null;
+  /** The failures reported since the link was last up. Those of a peer's URLs may take turns. */
+  readonly #reported = new Set<string>();
   #droppedCount = 0;
 
   constructor(peer: Peer, isDialer: boolean, context: LinkContext) {
@@ -231,7 +234,7 @@ export class PeerLink {
         if (this.#dials) this.#setTimer(this.#backoff.nextDelayMs(), () => this.start());
         return;
       case "reportUp":
-        this.#reported = null;
+        this.#reported.clear();
         this.#attemptCount = 0;
         this.#foundUrl = null;
         return this.#context.events.onPeerUp(this.#id, this.#incarnation);
@@ -330,8 +333,8 @@ export class PeerLink {
   /** Handles a socket that has closed. */
   #onGone(reason: string): void {
     this.#socket = null;
-    // A refusal by TLS or HTTP is news, as one in the handshake is.
-    this.#fail(reason, /certificate|SSL|server response: 4/i.test(reason));
+    // A refusal by DNS, TLS or HTTP is news, as one in the handshake is.
+    this.#fail(reason, /getaddrinfo|certificate|SSL|server response: 4/i.test(reason));
   }
 
   #fail(reason: string, refused = false): void {
@@ -355,14 +358,14 @@ export class PeerLink {
   /** Reports a failed attempt once in each outage, and each new refusal. */
   #maybeReportFailure(): void {
     if (this.#failure?.isCrossing === true) return;
-    const isNews = this.#reported === null ||
-      (this.#failure?.refused === true && this.#failure.reason !== this.#reported);
-    if (isNews) this.#report();
+    const isNews = this.#reported.size === 0 ||
+      (this.#failure?.refused === true && !this.#reported.has(this.#failure.reason));
+    if (isNews && this.#reported.size < REPORTS_MAX) this.#report();
   }
 
   #report(): void {
     const reason = this.#failure?.reason ?? "";
-    this.#reported = reason;
+    this.#reported.add(reason);
     this.#context.events.onPeerDown(this.#id, reason);
   }
 }

@@ -1,6 +1,6 @@
 // The ports and connections of this machine.
 
-import { dialWsWith } from "@raftkv/transport/internal";
+import { addressOf, dialWsWith, systemLookups } from "@raftkv/transport/internal";
 import { type IncomingConnection, type Network, type PortAddress, PortTakenError } from "./host.ts";
 import { directWay } from "./system_proxy_bypass.ts";
 
@@ -16,6 +16,7 @@ export const systemNetwork: Network = {
     };
   },
   async fetch(url, init, certificates) {
+    await waitForDns(url, init.signal ?? new AbortController().signal);
     using way = directWay(url, certificates ?? undefined);
     const response = await fetch(url, { ...init, ...way });
     // The body must arrive before its client is closed.
@@ -23,6 +24,16 @@ export const systemNetwork: Network = {
   },
   dialPeer: (url, certificates, extras = {}) => dialWsWith(url, certificates ?? {}, extras),
 };
+
+/** Keeps the lookups of `fetch` from piling up while DNS is silent: it does not share them. */
+async function waitForDns(url: string, signal: AbortSignal): Promise<void> {
+  try {
+    await systemLookups.lookUp(addressOf(url), signal);
+  } catch (error) {
+    // A proxy may know a name that this machine does not.
+    if (signal.aborted) throw error;
+  }
+}
 
 function openPort({ host, port }: PortAddress): Deno.TcpListener {
   try {

@@ -4,6 +4,7 @@ import type { FailureBody, MembersAnswer, MembersBody } from "@raftkv/core/api";
 import { isFromSelf, type MemberList } from "@raftkv/core/identity/internal";
 import type { Member, NodeId, Roster } from "@raftkv/core/raft";
 import type { RosterAnswer } from "@raftkv/core/replica";
+import { UnansweredLookupError } from "@raftkv/transport/internal";
 import * as z from "zod";
 import { parseBaseUrl, parseNodeId } from "../config/cluster_list.ts";
 import { explainTlsFailure } from "../config/tls_failure.ts";
@@ -92,6 +93,7 @@ async function send(
     return { headers: response.headers, text: await response.text() };
   } catch (error) {
     signal.throwIfAborted();
+    if (error instanceof UnansweredLookupError) return { reason: error.message };
     if (timeout.signal.aborted) return { reason: "It does not respond" };
     // The cause says what is wrong with a connection or a certificate.
     const cause = error instanceof Error ? error.cause ?? error : error;

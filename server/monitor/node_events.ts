@@ -115,6 +115,7 @@ export type NodeEvent =
 export function explainRefusal(reason: string): string {
   const [, refusal = ""] =
     /(?:^Peer refused|^Refused the peer|server response): (\w+)$/.exec(reason) ?? [];
+  if (reason.includes("getaddrinfo")) return `${reason} (DNS gives no address for this name)`;
   const help = REFUSAL_HELP.get(refusal) ?? explainTlsFailure(reason, "--tls-ca");
   return help === null ? reason : `${reason} (${help})`;
 }

@@ -5,6 +5,8 @@ import { once } from "node:events";
 import { isIP } from "node:net";
 import { Duplex } from "node:stream";
 import { connect, type ConnectionOptions, type TLSSocket } from "node:tls";
+import { type Address, systemLookups } from "../lookup.ts";
+import { addressOf, connectTcp } from "../tcp.ts";
 import { hostOf } from "./names.ts";
 import { peerChainOf } from "./peer_chain.ts";
 import { loadSignatures } from "./signature.ts";
@@ -33,20 +35,23 @@ export interface ConnectTlsOptions {
  */
 export async function connectTls(url: string, options: ConnectTlsOptions): Promise<Duplex> {
   const { ca, cert, key, protocol, signal } = options;
-  const { hostname, port } = new URL(url);
-  const address = { host: hostname.replace(/^\[|\]$/g, ""), port: Number(port) || 443 };
+  const address = addressOf(url);
   if (ca === undefined) return await connectByRuntime(address, options);
   await loadSignatures();
-  signal.throwIfAborted();
   const host = hostOf(url);
+  const plain = await connectTcp(address, signal);
   const socket = await handshakeAsClient({
     ...address,
+    socket: plain,
     ca,
     cert,
     key,
     ALPNProtocols: [protocol],
     ...isIP(host) === 0 ? { servername: host } : {},
-  }, signal);
+  }, signal).catch((error) => {
+    plain.destroy();
+    throw error;
+  });
   try {
     const chain = peerChainOf(socket);
     const shown: Shown = { chain: () => chain, role: { kind: "server", host } };
@@ -65,12 +70,13 @@ export async function connectTls(url: string, options: ConnectTlsOptions): Promi
 }
 
 /**
- * Runs the client's side of a handshake. It accepts any server: the caller must judge it.
+ * Runs the client's side of a handshake. It accepts any server: the caller must judge it. The
+ * socket must be connected, since Deno never frees a TLS socket that has failed to connect.
  *
  * @throws {Error} if the handshake fails
  */
 export async function handshakeAsClient(
-  options: ConnectionOptions,
+  options: ConnectionOptions & { readonly socket: Duplex },
   signal: AbortSignal,
 ): Promise<TLSSocket> {
   const socket = connect({
@@ -97,9 +103,11 @@ export async function handshakeAsClient(
  * with a further permission, and without those of `DENO_CERT`.
  */
 async function connectByRuntime(
-  { host: hostname, port }: { readonly host: string; readonly port: number },
+  { host: hostname, port }: Address,
   { cert, key, protocol, signal }: ConnectTlsOptions,
 ): Promise<Duplex> {
+  // The runtime does not share its own lookup, which therefore starts only while DNS answers.
+  await systemLookups.lookUp({ host: hostname, port }, signal);
   const options = { hostname, alpnProtocols: [protocol] };
   let connection: Deno.TlsConn;
   if (cert !== undefined && key !== undefined) {

@@ -8,7 +8,13 @@ import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node
 import { unescape } from "node:querystring";
 import type { Duplex } from "node:stream";
 import { concatBytes } from "@raftkv/core/bytes";
-import { connectTls } from "@raftkv/transport/internal";
+import {
+  addressOf,
+  connectTcp,
+  connectTls,
+  hasTls,
+  UnansweredLookupError,
+} from "@raftkv/transport/internal";
 import { PREFIX_BYTES } from "../../listener/grpc.ts";
 import { typeOf } from "./message_type.ts";
 import type { Decoded, Encodable } from "./messages.ts";
@@ -188,22 +194,24 @@ export class EtcdClient implements Disposable {
   }
 
   async #connect(): Promise<ClientHttp2Session> {
-    const socket = new URL(this.url).protocol === "https:" ? await this.#secureSocket() : null;
-    const options = socket === null ? {} : { createConnection: () => socket };
+    const socket = await this.#openSocket();
+    const options = { createConnection: () => socket };
     // The streams of a session report its errors.
     return this.#session = connect(this.url, options).on("error", () => {});
   }
 
-  async #secureSocket(): Promise<Duplex> {
+  async #openSocket(): Promise<Duplex> {
     const { tls, timeoutMs, signal: ended } = this.#options;
     const timeout = AbortSignal.timeout(timeoutMs);
     const signal = AbortSignal.any([ended, timeout, this.#disposed.signal]);
     try {
+      if (!hasTls(this.url)) return await connectTcp(addressOf(this.url), signal);
       return await connectTls(this.url, { ...tls, protocol: "h2", signal });
     } catch (error) {
       ended.throwIfAborted();
       const reason = error instanceof Error ? error.message : String(error);
-      const message = timeout.aborted ? `No response within ${timeoutMs} ms` : reason;
+      const isSilent = timeout.aborted && !(error instanceof UnansweredLookupError);
+      const message = isSilent ? `No response within ${timeoutMs} ms` : reason;
       throw new GrpcError(STATUS.unavailable, message);
     }
   }

@@ -1,0 +1,92 @@
+// Looks up the hosts that this process dials. A lookup cannot be cancelled, and holds one of the
+// runtime's 32 blocking threads until DNS answers. The syncs of the log need the same threads.
+
+import { lookup, type LookupAddress } from "node:dns";
+import { isIP } from "node:net";
+
+/** A host, by name or by address without brackets, and a port. */
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** The error of a caller that has stopped waiting for a lookup. */
+export class UnansweredLookupError extends Error {
+  override readonly name = "UnansweredLookupError";
+
+  constructor(host: string) {
+    super(`DNS has not answered the lookup of ${host}`);
+  }
+}
+
+/** The most lookups that run at a time. A `fetch` may follow each with a lookup of its own. */
+export const LOOKUPS_MAX = 12;
+
+type Waiter = (error: Error | null, addresses: LookupAddress[]) => void;
+
+/** Starts a lookup, and calls back later. */
+export type Resolver = (address: Address, onDone: Waiter) => void;
+
+interface Lookup {
+  readonly address: Address;
+  readonly waiters: Set<Waiter>;
+  isRunning: boolean;
+}
+
+/** Runs one lookup of an address at a time, for all who wait. It keeps no answer. */
+export class SharedLookups {
+  readonly #resolver: Resolver;
+  /** The running lookups come first. */
+  readonly #lookups = new Map<string, Lookup>();
+
+  constructor(resolver: Resolver) {
+    this.#resolver = resolver;
+  }
+
+  /**
+   * Returns the IP addresses of a host.
+   *
+   * @throws {UnansweredLookupError} if the signal aborts during the lookup
+   * @throws {Error} if the lookup fails
+   */
+  async lookUp(address: Address, signal: AbortSignal): Promise<LookupAddress[]> {
+    signal.throwIfAborted();
+    const family = isIP(address.host);
+    if (family !== 0) return [{ address: address.host, family }];
+    const key = `${address.host}:${address.port}`;
+    const lookup = this.#lookups.get(key) ?? { address, waiters: new Set(), isRunning: false };
+    const { promise, resolve, reject } = Promise.withResolvers<LookupAddress[]>();
+    const waiter: Waiter = (error, addresses) => error ? reject(error) : resolve(addresses);
+    const giveUp = () => reject(new UnansweredLookupError(address.host));
+    signal.addEventListener("abort", giveUp);
+    lookup.waiters.add(waiter);
+    this.#lookups.set(key, lookup);
+    this.#startLookups();
+    try {
+      return await promise;
+    } finally {
+      signal.removeEventListener("abort", giveUp);
+      lookup.waiters.delete(waiter);
+      if (!lookup.isRunning && lookup.waiters.size === 0) this.#lookups.delete(key);
+    }
+  }
+
+  #startLookups(): void {
+    for (const [key, lookup] of this.#lookups.entries().take(LOOKUPS_MAX)) {
+      if (lookup.isRunning) continue;
+      lookup.isRunning = true;
+      this.#resolver(lookup.address, (error, addresses) => {
+        this.#lookups.delete(key);
+        for (const waiter of lookup.waiters) waiter(error, addresses);
+        this.#startLookups();
+      });
+    }
+  }
+}
+
+/** The lookups of this process. */
+export const systemLookups: SharedLookups = new SharedLookups(({ host, port }, onDone) => {
+  // With the port, Deno asks for no wider permission than the connection needs.
+  const options = { all: true, port } as const;
+  lookup(host, options, onDone);
+});
