@@ -29,7 +29,7 @@ export type Resolver = (address: Address, onDone: Waiter) => void;
 
 interface Lookup {
   readonly address: Address;
-  readonly waiters: Set<Waiter>;
+  readonly waiters: Map<Waiter, AbortSignal>;
   isRunning: boolean;
 }
 
@@ -54,12 +54,12 @@ export class SharedLookups {
     const family = isIP(address.host);
     if (family !== 0) return [{ address: address.host, family }];
     const key = `${address.host}:${address.port}`;
-    const lookup = this.#lookups.get(key) ?? { address, waiters: new Set(), isRunning: false };
+    const lookup = this.#lookups.get(key) ?? { address, waiters: new Map(), isRunning: false };
     const { promise, resolve, reject } = Promise.withResolvers<LookupAddress[]>();
     const waiter: Waiter = (error, addresses) => error ? reject(error) : resolve(addresses);
     const giveUp = () => reject(new UnansweredLookupError(address.host));
     signal.addEventListener("abort", giveUp);
-    lookup.waiters.add(waiter);
+    lookup.waiters.set(waiter, signal);
     this.#lookups.set(key, lookup);
     this.#startLookups();
     try {
@@ -71,13 +71,18 @@ export class SharedLookups {
     }
   }
 
+  /** Whether the caller that has given this signal still waits for a lookup. */
+  isAwaitedBy(signal: AbortSignal): boolean {
+    return this.#lookups.values().some(({ waiters }) => [...waiters.values()].includes(signal));
+  }
+
   #startLookups(): void {
     for (const [key, lookup] of this.#lookups.entries().take(LOOKUPS_MAX)) {
       if (lookup.isRunning) continue;
       lookup.isRunning = true;
       this.#resolver(lookup.address, (error, addresses) => {
         this.#lookups.delete(key);
-        for (const waiter of lookup.waiters) waiter(error, addresses);
+        for (const waiter of lookup.waiters.keys()) waiter(error, addresses);
         this.#startLookups();
       });
     }

@@ -63,6 +63,10 @@ export class MovingSocket implements PeerSocket {
     return this.#writing.bufferedBytes;
   }
 
+  isLookingUp(): boolean {
+    return this.#writing.isLookingUp?.() ?? false;
+  }
+
   listen(handlers: PeerSocketHandlers): void {
     this.#handlers = handlers;
   }

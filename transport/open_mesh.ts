@@ -3,6 +3,7 @@
 // @ts-types="./ws.d.ts"
 import { type ClientOptions, WebSocket } from "ws";
 import { FRAME_BYTES_MAX } from "./frame.ts";
+import { systemLookups } from "./lookup.ts";
 import { type Mesh, type MeshOptions as SocketMeshOptions, openMeshOver } from "./mesh.ts";
 import { type DialPeer, type PeerSocket, peerSocketOfWs } from "./peer_socket.ts";
 import { addressOf, connectTcp, hasTls } from "./tcp.ts";
@@ -81,8 +82,9 @@ export function dialWsWith(
     ended.abort();
     onEnd?.();
   });
-  return peerSocketOfWs(webSocket, (onRead) => {
+  const peer = peerSocketOfWs(webSocket, (onRead) => {
     // A listener that came before that of the package would take the first bytes from it.
     webSocket.on("upgrade", ({ socket }) => webSocket.on("open", () => socket.on("data", onRead)));
   });
+  return Object.assign(peer, { isLookingUp: () => systemLookups.isAwaitedBy(ended.signal) });
 }

@@ -255,10 +255,12 @@ export class PeerLink {
     this.#wasFound = this.#foundUrl !== null;
     this.#foundUrl = null;
     this.#dialedUrl = url;
-    this.#setTimer(
-      limits.handshakeMsMax,
-      () => this.#fail(`Peer did not respond within ${limits.handshakeMsMax} ms`),
-    );
+    this.#setTimer(limits.handshakeMsMax, () => {
+      const within = `within ${limits.handshakeMsMax} ms`;
+      if (this.#socket?.isLookingUp?.()) {
+        this.#fail(`DNS did not answer for ${url} ${within}`, true);
+      } else this.#fail(`Peer did not respond ${within}`);
+    });
     try {
       this.#socket = dial(peerUrlOf(url));
     } catch (error) {

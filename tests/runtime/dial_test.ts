@@ -1,0 +1,64 @@
+// What the runtime keeps of connections that never came about.
+
+import { assertLess } from "@std/assert";
+import { Ports } from "../../tools/harness/ports.ts";
+import { runOrThrow } from "../../tools/harness/run.ts";
+import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { NETWORK_NAMESPACES } from "../deploy/namespaces.ts";
+import { needs } from "../support/needs.ts";
+import { assertFault, resultOfScript } from "./fault.ts";
+
+Deno.test("a TLS socket whose connection is refused is never freed", async () => {
+  using ports = new Ports();
+  const keptBy = async (module: string) =>
+    await resultOfScript(
+      `import { connect } from "${module}";
+      const sockets = [];
+      while (sockets.length < 50) {
+        await new Promise((resolve) => {
+          const socket = connect({ host: "127.0.0.1", port: ${ports.numbers[0]} });
+          sockets.push(new WeakRef(socket.on("error", () => {}).on("close", resolve)));
+        });
+      }
+      await new Promise((resolve) => setImmediate(resolve));
+      gc();
+      console.log(sockets.filter((socket) => socket.deref()).length);`,
+      { flags: ["--v8-flags=--expose-gc", "--allow-net=127.0.0.1", "--allow-env"] },
+    ) as number;
+  assertLess(await keptBy("node:net"), 25);
+  assertFault(await keptBy("node:tls") === 50, {
+    "transport/tls/connect.ts": "handshakeAsClient needs no connected socket",
+  });
+});
+
+needs(NETWORK_NAMESPACES).test(
+  "the lookup of an aborted fetch goes on, and is not shared",
+  async () => {
+    using files = new TemporaryDirectory();
+    const resolver = files.write("resolv.conf", "nameserver 127.0.0.1\noptions timeout:30\n");
+    // Each lookup that runs has a UDP socket.
+    const script = files.write(
+      "script.js",
+      `const server = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 53 });
+    const ports = new Set();
+    for (let count = 1; count <= 5; count++) {
+      const attempt = new AbortController();
+      const sent = fetch("http://silent.test", attempt).catch(() => {});
+      while (ports.size < count) ports.add((await server.receive())[1].port);
+      attempt.abort();
+      await sent;
+    }
+    server.close();
+    console.log(Deno.readTextFileSync("/proc/net/udp").trim().split("\\n").length - 1);
+    Deno.exit(0);`,
+    );
+    const lines = `ip link set lo up; mount --bind "$1" /etc/resolv.conf
+    exec "$0" run -A --no-config --unstable-net "$2"`;
+    const args = ["--net", "--mount", "sh", "-ec", lines, Deno.execPath(), resolver, script];
+    const running = Number(await runOrThrow("unshare", args, { env: { NO_PROXY: "*" } }));
+    assertFault(running > 1, {
+      "client/http/lookup_gate.ts": "only Node needs it",
+      "server/host/system_network.ts": "waitForDns can go",
+    });
+  },
+);
