@@ -8,10 +8,19 @@ import { drawStoreId } from "../store_id.ts";
 import { compactionDue, type RetentionPolicy } from "./compaction.ts";
 import { changedQuotas } from "../memory/member_quotas.ts";
 
-/** Returns the most urgent command that is due, or null. */
+/**
+ * Returns the most urgent command that is due, or null. Under load, compaction and deadlines may both
+ * be due at every call, so they take turns. Every command also sweeps, and expires leases.
+ *
+ * @param options `last`: the kind of the command that the leader has proposed before.
+ */
 export function maintenanceDue(
   state: KvState,
-  { policy, time }: { readonly policy: RetentionPolicy; readonly time: LeaderTime },
+  { policy, time, last }: {
+    readonly policy: RetentionPolicy;
+    readonly time: LeaderTime;
+    readonly last: LeaderCommand["kind"] | null;
+  },
 ): LeaderCommand | null {
   const { stateVersion: version = 0, quorumTime = null } = time;
   // Releases before that version do not know the command.
@@ -27,10 +36,11 @@ export function maintenanceDue(
     if (quotas !== null) return { kind: "set_quotas", quotas };
   }
   const compactRevision = compactionDue(state, { policy, time });
-  if (compactRevision !== null) return { kind: "maintain", compactRevision };
-  if (quorumTime !== null && isTimeDue(state, quorumTime, time)) {
+  const isTurnOfTime = compactRevision === null || last === "maintain";
+  if (isTurnOfTime && quorumTime !== null && isTimeDue(state, quorumTime, time)) {
     return { kind: "set_time", ...quorumTime };
   }
+  if (compactRevision !== null) return { kind: "maintain", compactRevision };
   const isSwept = state.sweptRevision === state.compactRevision;
   return isSwept && !isLeaseDue(state, time) ? null : { kind: "maintain", compactRevision: 0 };
 }

@@ -148,3 +148,17 @@ Deno.test("the audit lists a key that passed its deadline as expired", () => {
   store.send({ kind: "set_time", timeMs: NOON_MS, revision: store.machine.revision });
   assertEquals(seen, [{ put: [], deleted: [], expired: ["a"] }]);
 });
+
+Deno.test("compaction and deadlines take turns while both are always due", () => {
+  const store = new Store({ stateVersion: 0 });
+  store.machine = new KvStateMachine({ ageMsMax: HOUR_MS, revisionsMax: 1, bytesMax: Infinity });
+  store.send({ kind: "set_version", version: 3 });
+  const kinds = Array.from({ length: 4 }, () => {
+    for (const key of "abcde") store.set([key], NOON_MS + 1);
+    const quorumTime = { timeMs: NOON_MS + 1, revision: store.machine.revision };
+    const payload = store.machine.maintenance({ term: 1, timeMs: NOON_MS, quorumTime })!;
+    store.machine.apply(store.log.entry(payload));
+    return decodeCommand(payload).kind;
+  });
+  assertEquals(kinds, ["maintain", "set_time", "maintain", "set_time"]);
+});
