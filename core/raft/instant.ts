@@ -8,8 +8,8 @@ export interface Instant {
    */
   readonly monotonicMs: number;
   /**
-   * Milliseconds since 1970. The leader writes it into entries, and leases count its differences. A host
-   * therefore advances it with the monotonic clock.
+   * Milliseconds since 1970. The leader writes it into entries, and the store's leases count its
+   * differences. The host of a store therefore advances it with the monotonic clock.
    */
   readonly wallMs: number;
   /** The system clock in milliseconds since 1970; jumps when it is corrected. Default: `wallMs`. */

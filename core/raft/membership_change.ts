@@ -19,7 +19,7 @@ import type { Progress } from "./progress.ts";
 import { majorityOf } from "./quorum.ts";
 import { becomeFollower } from "./roles.ts";
 import { snapshotIndexOf } from "./snapshot_demand.ts";
-import { isRecentlyActive, type LeaderState, type NodeState } from "./state.ts";
+import { CAUGHT_UP_ENTRIES, isRecentlyActive, type LeaderState, type NodeState } from "./state.ts";
 
 /** Result of proposing a membership change. */
 export type ChangeResult =
@@ -28,9 +28,6 @@ export type ChangeResult =
     readonly kind: "refused";
     readonly reason: MembershipRefusal | "not_leader" | "handing_over";
   };
-
-/** Most entries that a learner may lack and still be promoted. */
-const CAUGHT_UP_ENTRIES = 1_000;
 
 /** Most bytes of overdue entries that it may lack: a second at 1 Mbit/s. */
 const CAUGHT_UP_BYTES = 128 * 1024;
@@ -172,25 +169,36 @@ function isReadyToVote(
   leader: LeaderState<unknown>,
   learner: NodeId,
 ): boolean {
-  return hasCaughtUp(state, leader.progress.get(learner)) && state.mayPromote?.(learner) !== false;
+  return hasCaughtUp(state, leader, learner) && state.mayPromote?.(learner) !== false;
 }
 
-function hasCaughtUp(state: NodeState<unknown>, progress: Progress | undefined): boolean {
+function hasCaughtUp(
+  state: NodeState<unknown>,
+  leader: LeaderState<unknown>,
+  learner: NodeId,
+): boolean {
+  const progress = leader.progress.get(learner);
   if (progress === undefined || progress.state.kind !== "replicate") return false;
   return isRecentlyActive(state, progress) &&
     state.log.lastIndex - progress.matchIndex <= CAUGHT_UP_ENTRIES &&
-    overdueBytesOf(state, progress) <= CAUGHT_UP_BYTES;
+    overdueBytesOf(state, leader, progress) <= CAUGHT_UP_BYTES;
 }
 
 /**
- * Returns the size of the entries that a learner lacks although they are older than the configuration
- * or than an election timeout. Later ones may be on their way even on a fast link.
+ * Returns the size of the entries that a learner lacks although they are older than the configuration,
+ * the term or an election timeout. Later ones may be on their way even on a fast link.
  */
-function overdueBytesOf(state: NodeState<unknown>, learner: Progress): number {
-  const { log, configurations, wallMs, timing } = state;
-  const recentMs = wallMs - timing.electionTimeoutMsMin;
+function overdueBytesOf(
+  state: NodeState<unknown>,
+  leader: LeaderState<unknown>,
+  learner: Progress,
+): number {
+  const { log, configurations, nowMs, timing } = state;
+  const recentMs = nowMs - timing.electionTimeoutMsMin;
+  const isOld = (index: number) =>
+    (leader.appendedMs.get(index % CAUGHT_UP_ENTRIES) ?? -Infinity) <= recentMs;
   return log.intactEntriesAfter(learner.matchIndex)
-    .filter(({ index, timeMs }) => index < configurations.latest.index || timeMs <= recentMs)
+    .filter(({ index }) => index < configurations.latest.index || isOld(index))
     .reduce((sum, entry) => sum + entrySizeBytes(entry), 0);
 }
 

@@ -96,10 +96,11 @@ Deno.test("a leader delays its next snapshot until a slow follower has passed th
 
 // [M-5]
 Deno.test("a learner that lacks a large entry is promoted only if that entry is recent", () => {
-  const isPromoted = (sizeBytes: number, ageMs: number) => {
+  const isPromoted = (sizeBytes: number, ageMs: number, dateMs = 0) => {
     const harness = leader();
     const n4 = { id: "n4" as NodeId, url: "sim://n4", votes: true, replaces: null };
     harness.node.changeMembership({ add: [n4], remove: [], promote: [], move: [] }, null);
+    harness.node.tick({ monotonicMs: harness.nowMs, wallMs: harness.nowMs + dateMs });
     harness.node.propose(new Uint8Array(sizeBytes));
     harness.drain().sync().wait(ageMs).receive("n2", accepted(2, 3));
     return harness.receive("n4", accepted(2, 2)).node.configuration.voters.includes(n4.id);
@@ -107,4 +108,7 @@ Deno.test("a learner that lacks a large entry is promoted only if that entry is 
   assertEquals(isPromoted(132_000, 1_000), false);
   assertEquals(isPromoted(132_000, 950), true);
   assertEquals(isPromoted(130_000, 1_000), true);
+  // The date was corrected after the proposal.
+  assertEquals(isPromoted(132_000, 1_000, 500), false);
+  assertEquals(isPromoted(132_000, 950, -500), true);
 });
