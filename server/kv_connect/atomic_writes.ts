@@ -40,9 +40,9 @@ export class AtomicWrites {
 
   constructor(node: DatabaseNode) {
     this.#node = node;
-    this.#sessions = new SessionPool(async () =>
-      (await this.#propose<SessionOpened>({ kind: "open_session" }, NODE, ATTEMPT_MS)).session
-    );
+    const open = async () =>
+      (await this.#propose<SessionOpened>({ kind: "open_session" }, NODE, ATTEMPT_MS)).session;
+    this.#sessions = new SessionPool(open, node.service.host.clock);
   }
 
   /**
@@ -161,7 +161,10 @@ export class AtomicWrites {
       for (;;) {
         try {
           once ??= await this.#sessions.acquire();
-          return await this.#propose({ ...command, once }, caller, Math.min(timeoutMs, ATTEMPT_MS));
+          const limitMs = Math.min(timeoutMs, ATTEMPT_MS);
+          const result = await this.#propose<TxnResponse>({ ...command, once }, caller, limitMs);
+          this.#sessions.onApplied(once);
+          return result;
         } catch (thrown) {
           if (!(thrown instanceof ApiError) || FAULTS.has(thrown.code)) throw thrown;
           const { code, message, outcome } = thrown;

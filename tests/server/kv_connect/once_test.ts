@@ -7,6 +7,7 @@ import { Site } from "../../../tools/harness/site.ts";
 import { failOver } from "./failovers.ts";
 import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
 import { startProxy } from "../../../tools/harness/proxy_process.ts";
+import { ManualClock } from "../../support/host.ts";
 import { slow } from "../../support/needs.ts";
 
 slow.test("transfers and counters count once while leaders are killed and stopped", () =>
@@ -94,10 +95,25 @@ Deno.test("a node whose session the store has dropped opens another", async () =
 
 Deno.test("no sequence makes the store drop the result of one that is still in use", async () => {
   let opened = 0;
-  const pool = new SessionPool(() => Promise.resolve(++opened));
+  const pool = new SessionPool(() => Promise.resolve(++opened), new ManualClock());
   const slow = await pool.acquire();
   for (let count = 1; count < LIMITS.sessionAnswersMax; count++) pool.release(await pool.acquire());
   assertEquals(await pool.acquire(), { session: 2, sequence: 1 });
   pool.release(slow);
   assertEquals(await pool.acquire(), { session: 1, sequence: LIMITS.sessionAnswersMax + 1 });
+});
+
+Deno.test("a node leaves a session in which no write has succeeded for long", async () => {
+  let opened = 0;
+  const clock = new ManualClock();
+  const pool = new SessionPool(() => Promise.resolve(++opened), clock);
+  const sessions: number[] = [];
+  for (const isApplied of [true, true, true, false, true]) {
+    const once = await pool.acquire();
+    sessions.push(once.session);
+    if (isApplied) pool.onApplied(once);
+    pool.release(once);
+    clock.advance(50_000);
+  }
+  assertEquals(sessions, [1, 1, 1, 1, 2]);
 });
