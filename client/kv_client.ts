@@ -130,12 +130,8 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
     };
     this.#endpoints = endpoints;
     const context = { send, timers, random, endpoints, discovery: this.#discovery, timeoutMs };
-    this.#requester = new Requester({ ...context, mayResend, closed });
-    const afterClose = new Requester({
-      ...context,
-      mayResend,
-      closed: new AbortController().signal,
-    });
+    this.#requester = new Requester({ ...context, closed });
+    const afterClose = new Requester({ ...context, closed: new AbortController().signal });
     const places = new Places({
       timers,
       doubtMs: () => this.#requester.doubtMs,
@@ -144,7 +140,8 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
           timeoutMs: WITHDRAW_MS_MAX,
         }),
     });
-    this.#updater = new Updater({ store: this, timers, random, timeoutMs, closed });
+    const obstacle = () => this.#requester.obstacle;
+    this.#updater = new Updater({ store: this, obstacle, timers, random, timeoutMs, closed });
     this.auth = authCalls(this.#requester);
     this.#leases = new Leases({ ...context, requester: this.#requester, closed });
     const leases = this.#leases;

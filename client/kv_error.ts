@@ -60,6 +60,15 @@ export class KvError extends Error implements KvErrorDetail {
   }
 }
 
+/** Adds to a new error the failure that has led to it, if there is one. */
+export function withCause<T extends Error>(error: T, cause: unknown): T {
+  if (!(cause instanceof Error)) return error;
+  const message = `${error.message} (${cause.message})`;
+  // Runtimes print the stack, which has a copy of the message.
+  const stack = error.stack?.replace(error.message, () => message);
+  return Object.assign(error, { message, stack, cause });
+}
+
 /** Returns the result, or null if the request failed with this code. */
 export async function orNull<T>(code: KvErrorCode, found: Promise<T>): Promise<T | null> {
   try {

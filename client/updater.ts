@@ -17,6 +17,8 @@ export interface UpdaterContext {
   readonly store: Pick<Kv, "get" | "put">;
   readonly timers: Timers;
   readonly random: () => number;
+  /** Returns the reason why requests are being retried. */
+  readonly obstacle: () => Error | undefined;
   /** The time limit of updates without their own, in milliseconds. */
   readonly timeoutMs: number;
   /** Aborted when the client is closed. */
@@ -41,10 +43,10 @@ export class Updater {
 
   /** Implements {@linkcode Kv.update}. */
   async update<T>(key: string, change: Change<T>, options: PutOptions): Promise<PutAnswer> {
-    const { timers, closed } = this.#context;
+    const { timers, closed, obstacle } = this.#context;
     const timeoutMs = timeoutMsOf(options, this.#context.timeoutMs);
     const turns = this.#turns.get(key) ??
-      new Limiter({ timers, places: 1, holdMsMax: TURN_MS_MAX });
+      new Limiter({ timers, obstacle, places: 1, holdMsMax: TURN_MS_MAX });
     this.#turns.set(key, turns);
     try {
       return await turns.run({ timeoutMs, signal: options.signal }, async (leftMs) => {

@@ -5,6 +5,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import type { ConnectOptions } from "@raftkv/client";
+import { lookupGate } from "@raftkv/client/lookups/internal";
 import { explainTlsFailure } from "@raftkv/server/credentials";
 import { type DirectWay, directWay, isLoopback } from "@raftkv/server/direct";
 import { saysRefused } from "../failures.ts";
@@ -27,6 +28,9 @@ export function clientTransport(
   host: TransportHost,
 ): Required<Pick<ConnectOptions, "fetch" | "fetchOnce" | "webSocket" | "onClose" | "token">> {
   const connections = new DirectConnections(host.tls);
+  const fetchDirectly = lookupGate.guard((url, init) =>
+    fetch(url, { ...init, ...connections.to(url) })
+  );
   const refusing = new Set<string>();
   const untrusted = new Set<string>();
   let hasResponse = false;
@@ -41,15 +45,14 @@ export function clientTransport(
     const hint = proxyHint(url, host.env);
     host.onHint(hint);
     try {
-      const response = await fetch(url, { ...init, ...connections.to(url) });
+      const response = await fetchDirectly(url, init);
       isSettled = hasResponse = true;
       if (!response.headers.has("raftkv-node")) return response;
       host.onHint("");
       const endpoint = host.endpoints.find((each) => isBelow(url, each));
       const isRefused = response.status >= 400 && response.status < 500;
-      if (endpoint === undefined || !isRefused || await isNode(endpoint, connections)) {
-        return response;
-      }
+      const get = (url: string) => fetchDirectly(url, { signal: init.signal ?? null });
+      if (endpoint === undefined || !isRefused || await isNode(endpoint, get)) return response;
       await response.body?.cancel();
       return wrongPath(endpoint);
     } catch (error) {
@@ -116,9 +119,9 @@ function isBelow(url: string, endpoint: string): boolean {
 }
 
 /** Whether a node responds below the endpoint's path. */
-async function isNode(endpoint: string, connections: DirectConnections): Promise<boolean> {
+async function isNode(endpoint: string, get: (url: string) => Promise<Response>): Promise<boolean> {
   const url = `${endpoint.replace(/(?<!\/)\/*$/, "")}/health`;
-  const response = await fetch(url, connections.to(url));
+  const response = await get(url);
   await response.body?.cancel();
   return response.status !== 404;
 }

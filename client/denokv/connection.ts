@@ -36,6 +36,8 @@ export class Connection {
   readonly random: () => number;
   /** Returns milliseconds since 1970. */
   readonly dateMs: () => number;
+  /** Returns the reason why requests are being retried. */
+  readonly obstacle: () => Error | undefined;
   readonly #client: KvConnectClient;
   readonly #name: string;
 
@@ -43,6 +45,7 @@ export class Connection {
     this.timers = client.timers;
     this.random = client.random;
     this.dateMs = () => client.timers.dateMs?.() ?? Date.now();
+    this.obstacle = () => client.obstacle;
     this.#client = client;
     this.#name = name;
   }

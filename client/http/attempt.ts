@@ -4,7 +4,7 @@ import { type OperationName, specOf } from "@raftkv/core/api";
 import { encodeAcceptedStore, type StoreIdentity } from "@raftkv/core/identity/internal";
 import { isFailureBody, parseJson } from "./response_checks.ts";
 import { httpRequestOf, isTimed, type OperationRequest } from "./operation.ts";
-import { classifyNetworkError } from "./network_failure.ts";
+import { classifyNetworkError, UnansweredLookupError } from "./network_failure.ts";
 import { type RequestScope, TIMED_OUT } from "./request_scope.ts";
 import { afterResending } from "./resending.ts";
 import { type ResponseSource, sourceOf } from "./response_source.ts";
@@ -103,7 +103,15 @@ function senderOn(fetch: Fetch): SendRequest {
     if (range !== null) headers.accept += `, ${range}`;
     try {
       const result = await scope.limit(limitMs, async (signal) => {
-        return await resultOf(await fetch(endpoint + target, { ...init, headers, signal }), op);
+        try {
+          return await resultOf(await fetch(endpoint + target, { ...init, headers, signal }), op);
+        } catch (error) {
+          // It says more than that the time is over.
+          if (error instanceof UnansweredLookupError) {
+            return noResponse(classifyNetworkError(error));
+          }
+          throw error;
+        }
       });
       return result === TIMED_OUT ? noResponse(silence(limitMs)) : result;
     } catch (error) {

@@ -11,7 +11,6 @@ import type { OperationRequest } from "./operation.ts";
 import { RequestScope } from "./request_scope.ts";
 import type { ResponseSource } from "./response_source.ts";
 import type { Timers } from "./timers.ts";
-import { aborted } from "./write_session.ts";
 
 /** The time limit of a question. It covers an election, and a status while a member is down. */
 const QUESTION_MS_MAX = 3_000;
@@ -134,9 +133,9 @@ export class Discovery {
     for (const endpoint of endpoints.unasked) void this.check(endpoint);
     this.#patientUntilMs ??= timers.nowMs() + INTRODUCTION_MS_MAX;
     const introduced = new Promise<void>((resolve) => this.#waiting.push(resolve));
-    await scope.limit(
+    await scope.waitFor(
+      introduced,
       Math.min(this.#patientUntilMs - timers.nowMs(), scope.remainingMs / 3),
-      (signal) => Promise.race([introduced, aborted(signal)]),
     );
   }
 
@@ -144,10 +143,7 @@ export class Discovery {
   async recheck(scope: RequestScope): Promise<void> {
     const asked = Promise.all(this.#context.endpoints.urls.map((endpoint) => this.check(endpoint)))
       .then(() => this.#review);
-    await scope.limit(
-      Math.min(INTRODUCTION_MS_MAX, scope.remainingMs / 3),
-      (signal) => Promise.race([asked, aborted(signal)]),
-    );
+    await scope.waitFor(asked, Math.min(INTRODUCTION_MS_MAX, scope.remainingMs / 3));
   }
 
   /** Asks an endpoint for its cluster and its leader. Resolves when it has responded or failed. */

@@ -1,6 +1,8 @@
 // Chooses the failure that explains why a request timed out. That of the last attempt often does not:
 // the attempt may have had too little time left.
 
+import type { Outcome } from "@raftkv/core/api";
+import { KvError } from "../kv_error.ts";
 import type { AttemptFailure } from "./retry.ts";
 
 interface FailedAttempt {
@@ -49,6 +51,28 @@ export class FailedAttempts {
     if (isResponse) return told;
     return `${told}${others.length === 0 ? "" : `; ${silent}`}${corsHint(endpoint)}`;
   }
+}
+
+/** Returns the error of a request that is not retried after a failure. */
+export function errorOf(failure: AttemptFailure, outcome: Outcome): KvError {
+  const { message } = failure;
+  if (failure.kind !== "responded") {
+    return new KvError(message, { code: "unrecognized", retryable: false, outcome });
+  }
+  return new KvError(message, { code: failure.code, retryable: failure.retryable, outcome });
+}
+
+/** Returns the error of a request whose time is over. */
+export function timeoutOf(
+  { timeoutMs }: { readonly timeoutMs: number },
+  { attempts, failures }: { readonly attempts: number; readonly failures: FailedAttempts },
+  outcome: Outcome,
+): KvError {
+  const tries = attempts === 1 ? "one attempt" : `${attempts} attempts`;
+  return new KvError(
+    `Gave up after ${timeoutMs} ms and ${tries}, ${failures.describe()}`,
+    { code: "timeout", retryable: true, outcome },
+  );
 }
 
 /** Whether a failure says at least as much as an earlier one. A node's reason holds while the node is up. */

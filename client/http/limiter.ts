@@ -1,6 +1,6 @@
 // Runs a limited number of calls at a time, in the order of their arrival.
 
-import { KvError } from "../kv_error.ts";
+import { KvError, withCause } from "../kv_error.ts";
 import { onAbort } from "./request_scope.ts";
 import type { Timers } from "./timers.ts";
 
@@ -11,6 +11,8 @@ export interface LimiterOptions {
   readonly places: number;
   /** The time after which a call that still runs gives its place to the next; never if not given. */
   readonly holdMsMax?: number;
+  /** Returns the reason why the running calls do not end, if it is known. */
+  readonly obstacle?: () => Error | undefined;
 }
 
 /** The end of a call's wait. */
@@ -20,9 +22,10 @@ export interface WaitOptions {
 }
 
 interface Waiter {
-  /** Gives it a place; null once it has given up. */
-  admit: (() => void) | null;
-  next?: Waiter;
+  /** Gives it a place. */
+  readonly admit: () => void;
+  previous: Waiter | undefined;
+  next?: Waiter | undefined;
 }
 
 /**
@@ -79,16 +82,17 @@ export class Limiter {
     const leftMs = () => Math.max(arrivalMs, this.#successMs) + timeoutMs - timers.nowMs();
     return new Promise((resolve, reject) => {
       const end = (settle: () => void) => {
-        waiter.admit = null;
+        this.#unlink(waiter);
         cancel();
         unlisten?.();
         settle();
       };
       const check = () => {
         if (leftMs() > 0) cancel = timers.after(leftMs(), check);
-        else end(() => reject(stillWaiting(timeoutMs)));
+        else end(() => reject(stillWaiting(timeoutMs, this.#options.obstacle?.())));
       };
-      const waiter: Waiter = { admit: () => end(() => resolve(Math.ceil(leftMs()))) };
+      const admit = () => end(() => resolve(Math.ceil(leftMs())));
+      const waiter: Waiter = { admit, previous: this.#last };
       const unlisten = signal && onAbort(signal, () => end(() => reject(signal.reason)));
       let cancel = timers.after(timeoutMs, check);
       if (this.#first === undefined) this.#first = waiter;
@@ -98,18 +102,22 @@ export class Limiter {
   }
 
   #passOn(): void {
-    while (this.#first !== undefined) {
-      const { admit, next } = this.#first;
-      this.#first = next;
-      if (admit !== null) return admit();
-    }
-    this.#running--;
+    if (this.#first === undefined) this.#running--;
+    else this.#first.admit();
+  }
+
+  #unlink({ previous, next }: Waiter): void {
+    if (previous === undefined) this.#first = next;
+    else previous.next = next;
+    if (next === undefined) this.#last = previous;
+    else next.previous = previous;
   }
 }
 
-function stillWaiting(timeoutMs: number): KvError {
-  return new KvError(
+function stillWaiting(timeoutMs: number, obstacle: Error | undefined): KvError {
+  const error = new KvError(
     `Gave up after ${timeoutMs} ms: Earlier requests are still waiting for responses`,
     { code: "timeout", retryable: true, outcome: "not_applied" },
   );
+  return withCause(error, obstacle);
 }

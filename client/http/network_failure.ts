@@ -7,6 +7,18 @@ import type { AttemptFailure } from "./retry.ts";
 /** System calls of Node that run before a byte is sent. */
 const SYSCALLS_BEFORE_SENDING: readonly unknown[] = ["connect", "getaddrinfo"];
 
+/** The end of a request that was aborted while a lookup of its host had no answer. */
+export class UnansweredLookupError extends Error {
+  override readonly name = "UnansweredLookupError";
+  /** Whether the request may have taken a proxy or an open connection. */
+  readonly mayBeSent: boolean;
+
+  constructor(host: string, { mayBeSent }: { readonly mayBeSent: boolean }) {
+    super(`DNS has not answered the lookup of ${host}`);
+    this.mayBeSent = mayBeSent;
+  }
+}
+
 /** Returns `refused` for a request that was certainly not sent, else `lost`. */
 export function classifyNetworkError(error: unknown): AttemptFailure {
   const message = describeNetworkError(error);
@@ -14,6 +26,7 @@ export function classifyNetworkError(error: unknown): AttemptFailure {
 }
 
 function wasNotSent(error: unknown): boolean {
+  if (error instanceof UnansweredLookupError) return !error.mayBeSent;
   const cause = causeOf(error);
   // An older Deno has no cause, and the phase in the message.
   if (cause === undefined) return String(error).includes("client error (Connect)");

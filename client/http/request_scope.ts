@@ -5,6 +5,9 @@ import type { Timers } from "./timers.ts";
 /** The result of {@linkcode RequestScope.limit} if the work did not finish in time. */
 export const TIMED_OUT: unique symbol = Symbol("out of time");
 
+/** The reason of the signal of {@linkcode RequestScope.limit} when its own time is over. */
+export class LimitError extends DOMException {}
+
 /**
  * The time limit starts when it is created. It does not use `AbortSignal.any`, which in several
  * runtimes keeps every signal that was derived from a long-lived one in memory.
@@ -51,6 +54,23 @@ export class RequestScope {
   }
 
   /**
+   * Waits until a promise is settled, at most for `limitMs`. With `Promise.race`, a promise that stays
+   * pending would keep each wait that has ended.
+   *
+   * @throws The caller's reason if the caller aborts the request.
+   */
+  async waitFor(promise: Promise<unknown>, limitMs: number): Promise<void> {
+    let unlisten = () => {};
+    await this.limit(limitMs, (signal) =>
+      new Promise<void>((resolve) => {
+        const settled = signalOf(promise);
+        if (settled.aborted) return resolve();
+        unlisten = onAbort(settled, resolve);
+        signal.addEventListener("abort", () => resolve(), { once: true });
+      })).finally(() => unlisten());
+  }
+
+  /**
    * Runs work. Its signal is aborted after `limitMs`, or when the caller aborts the request.
    *
    * @returns The result of the work, even if it is late; {@linkcode TIMED_OUT} if it failed after
@@ -68,7 +88,7 @@ export class RequestScope {
     this.signal.addEventListener("abort", giveUp, { once: true });
     this.#endLimit = () => {
       late = true;
-      attempt.abort(new DOMException("No response in time", "TimeoutError"));
+      attempt.abort(new LimitError("No response in time", "TimeoutError"));
     };
     const cancel = this.#timers.after(Math.max(0, limitMs), this.#endLimit);
     try {
@@ -120,6 +140,19 @@ export class RequestScope {
     if (signal.aborted) return end();
     this.#unlisten.push(onAbort(signal, end));
   }
+}
+
+const settlements = new WeakMap<Promise<unknown>, AbortSignal>();
+
+/** Returns a signal that is aborted when a promise is settled. */
+function signalOf(promise: Promise<unknown>): AbortSignal {
+  const known = settlements.get(promise);
+  if (known !== undefined) return known;
+  const settled = new AbortController();
+  const abort = () => settled.abort();
+  promise.then(abort, abort);
+  settlements.set(promise, settled.signal);
+  return settled.signal;
 }
 
 /** The callbacks of each signal. */

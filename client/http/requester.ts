@@ -3,12 +3,13 @@
 
 import type { Outcome } from "@raftkv/core/api";
 import { isOtherStore } from "@raftkv/core/identity/internal";
+import { SessionUse } from "@raftkv/core/session-use/internal";
 import { isStream } from "./response_checks.ts";
 import { type AttemptResult, type SendRequest, unrecognized } from "./attempt.ts";
 import type { Discovery } from "./discovery.ts";
-import { FailedAttempts } from "./failed_attempts.ts";
+import { errorOf, FailedAttempts, timeoutOf } from "./failed_attempts.ts";
 import { copied, RawValue } from "./raw_json.ts";
-import { KvError } from "../kv_error.ts";
+import { KvError, withCause } from "../kv_error.ts";
 import { LeaderMonitor } from "./leader_monitor.ts";
 import { type Call, callOf, type OperationFields } from "./operation.ts";
 import type { EndpointPicker } from "./endpoint_picker.ts";
@@ -23,9 +24,9 @@ import {
   outcomeOf,
   type RequestKind,
 } from "./retry.ts";
-import type { Timers } from "./timers.ts";
+import { dateMsOf, type Timers } from "./timers.ts";
 import type { PendingWatch } from "../watch/watcher.ts";
-import { aborted, type SessionSequence, WriteSession } from "./write_session.ts";
+import { type SessionSequence, WriteSession } from "./write_session.ts";
 
 /** The options of a {@linkcode Requester}. */
 export interface RequesterContext {
@@ -39,8 +40,6 @@ export interface RequesterContext {
   readonly timeoutMs: number;
   /** Limits the first attempt to this time, the second to twice as much, and so on. */
   readonly attemptStepMs?: number;
-  /** Whether HTTP may send a write twice. */
-  readonly mayResend: boolean;
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
 }
@@ -84,12 +83,6 @@ function lengthOf(fields: OperationFields): number {
 /** The longest time that a write waits for a new watch to start, in milliseconds. */
 const HOLD_MS_MAX = 1_000;
 
-/**
- * The pause after which a client that may send a write twice opens a new session, in milliseconds. It cannot
- * move a write out of an expired session, since the first copy may have been applied there.
- */
-const SESSION_PAUSE_MS_MAX = 60_000;
-
 /** The attempts of a request so far. */
 interface History {
   readonly request: RequestKind;
@@ -108,18 +101,31 @@ export class Requester {
   readonly #monitor: LeaderMonitor;
   readonly #session = new WriteSession();
   readonly #holds = new Set<PendingWatch>();
+  /** Resolves when all of `#holds` have begun. The writes share it, since that may take a whole outage. */
+  #allBegun: Promise<unknown> | undefined;
   /** The highest revision in any response of the store of `#revisionGeneration`. */
   #revision = 0;
   #revisionGeneration = 0;
   #sessionGeneration = 0;
   #pendingWrites = 0;
   #doubtMs = -Infinity;
-  /** The last time at which a write succeeded, or a session was opened. */
-  #sessionUsedMs = Infinity;
+  readonly #sessionUse: SessionUse;
+  /** The failures of the request that has failed last, until the store serves or refuses one. */
+  #failing: FailedAttempts | undefined;
 
   constructor(context: RequesterContext) {
     this.#context = context;
     this.#monitor = new LeaderMonitor(context);
+    const { timers } = context;
+    this.#sessionUse = new SessionUse({
+      nowMs: () => timers.nowMs(),
+      dateMs: () => dateMsOf(timers),
+    });
+  }
+
+  /** The reason why requests are being retried; undefined if none are. */
+  get obstacle(): Error | undefined {
+    return this.#failing && new Error(`Attempts have failed, ${this.#failing.describe()}`);
   }
 
   /** The last time at which a write ended with an unknown outcome; infinite while one is pending. */
@@ -167,6 +173,7 @@ export class Requester {
   /** Delays writes a little until a new watch has started, so that it yields them. */
   holdWrites(until: PendingWatch): void {
     this.#holds.add(until);
+    this.#allBegun = undefined;
     void until.begun.then(() => this.#holds.delete(until));
   }
 
@@ -187,15 +194,12 @@ export class Requester {
 
   async #writeIn<T>(scope: RequestScope, call: Call<T>): Promise<T> {
     if (this.#holds.size > 0) {
-      const begun = Promise.all(Array.from(this.#holds, (each) => each.begun));
-      const limitMs = Math.min(HOLD_MS_MAX, scope.remainingMs / 3);
-      await scope.limit(limitMs, (signal) => Promise.race([begun, aborted(signal)]));
+      this.#allBegun ??= Promise.all(Array.from(this.#holds, (each) => each.begun));
+      await scope.waitFor(this.#allBegun, Math.min(HOLD_MS_MAX, scope.remainingMs / 3));
     }
     const length = call.message?.length ?? lengthOf(call.fields);
-    const { timers, endpoints, mayResend } = this.#context;
-    if (mayResend && timers.nowMs() - this.#sessionUsedMs > SESSION_PAUSE_MS_MAX) {
-      this.#session.leave();
-    }
+    const { timers, endpoints } = this.#context;
+    if (this.#sessionUse.isStale) this.#session.leave();
     let ticket = await this.#ticket(scope, length);
     this.#pendingWrites++;
     try {
@@ -212,7 +216,7 @@ export class Requester {
           ticket = await this.#ticket(scope, length);
         },
       });
-      this.#sessionUsedMs = timers.nowMs();
+      this.#sessionUse.confirm();
       return response;
     } catch (error) {
       const isExpired = error instanceof KvError && error.code === "session_expired";
@@ -229,16 +233,17 @@ export class Requester {
   async #ticket(scope: RequestScope, length: number): Promise<Ticket> {
     const ticket = await this.#session.take(scope, () => this.#openSession(scope), length);
     if (ticket !== null) return { ...ticket, generation: this.#sessionGeneration };
-    throw new KvError(
+    const error = new KvError(
       `Gave up after ${scope.timeoutMs} ms: Earlier writes are still waiting for responses`,
       { code: "timeout", retryable: true, outcome: "not_applied" },
     );
+    throw withCause(error, this.obstacle);
   }
 
   async #openSession(scope: RequestScope): Promise<string> {
     const onServed = () => this.#sessionGeneration = this.#context.endpoints.generation;
     const { session } = await this.#repeat(scope, { ...callOf("openSession", {}), onServed });
-    this.#sessionUsedMs = this.#context.timers.nowMs();
+    this.#sessionUse.confirm();
     return session;
   }
 
@@ -255,6 +260,7 @@ export class Requester {
     };
     for (;;) {
       const result = await this.#attempt(scope, withKey(call, slot), history);
+      this.#failing = result.kind === "success" ? undefined : history.failures;
       if (result.kind === "success") return result.response;
       const { failure } = result;
       history.failures.add(history.endpoint!, failure);
@@ -269,6 +275,7 @@ export class Requester {
       });
       switch (decision.kind) {
         case "give_up":
+          this.#failing = undefined;
           throw errorOf(failure, "not_applied");
         case "unknown":
           throw errorOf({ ...failure, message: history.failures.explain(failure) }, "unknown");
@@ -370,26 +377,6 @@ function inSession(failure: AttemptFailure): AttemptFailure {
 function withKey<T>(call: Call<T>, slot: SessionSlot | undefined): Call<T> {
   if (slot === undefined) return call;
   return { ...call, fields: { ...call.fields, idempotencyKey: slot.key() } };
-}
-
-function errorOf(failure: AttemptFailure, outcome: Outcome): KvError {
-  const { message } = failure;
-  if (failure.kind !== "responded") {
-    return new KvError(message, { code: "unrecognized", retryable: false, outcome });
-  }
-  return new KvError(message, { code: failure.code, retryable: failure.retryable, outcome });
-}
-
-function timeoutOf(
-  { timeoutMs }: RequestScope,
-  { attempts, failures }: History,
-  outcome: Outcome,
-): KvError {
-  const tries = attempts === 1 ? "one attempt" : `${attempts} attempts`;
-  return new KvError(
-    `Gave up after ${timeoutMs} ms and ${tries}, ${failures.describe()}`,
-    { code: "timeout", retryable: true, outcome },
-  );
 }
 
 function named<T>(call: Call<T>, { requestId }: RequestOptions): Call<T> {

@@ -15,8 +15,13 @@ export function sendingOnce(fetch: Fetch, scope: Scope = globalThis as Scope): F
     // Deno streams a blob, and cannot send a stream again.
     return (url, init) => fetch(url, { ...init, body: new Blob([init.body as BlobPart ?? ""]) });
   }
+  return isDenoOrNode(scope) ? fetch : null;
+}
+
+/** Whether the program runs in Deno or in Node itself. */
+export function isDenoOrNode(scope: Scope = globalThis as Scope): boolean {
+  if (scope.Deno !== undefined) return true;
   // Bun, workerd and Electron have the versions of Node too. Node 20 has no navigator.
-  const isNode = scope.navigator?.userAgent?.startsWith("Node.js/") ??
+  return scope.navigator?.userAgent?.startsWith("Node.js/") ??
     scope.process?.versions?.node !== undefined;
-  return isNode ? fetch : null;
 }

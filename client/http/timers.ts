@@ -13,6 +13,11 @@ export interface Timers {
   after(delayMs: number, callback: () => void): () => void;
 }
 
+/** Returns milliseconds since 1970. */
+export function dateMsOf(timers: Timers): number {
+  return timers.dateMs?.() ?? Date.now();
+}
+
 /** The clock and timers of the runtime. */
 export const systemTimers: Timers = {
   nowMs: () => performance.now(),

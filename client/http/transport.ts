@@ -3,6 +3,7 @@
 import type { ConnectOptions, TlsOptions } from "../options.ts";
 import type { OpenSocket } from "../socket/socket.ts";
 import type { Fetch, Fetches } from "./attempt.ts";
+import { lookupGate } from "./lookup_gate.ts";
 import { nodeTransport } from "./node_transport.ts";
 import { ProxyBypass } from "./proxy_bypass.ts";
 import { sendingOnce } from "./sending_once.ts";
@@ -33,8 +34,9 @@ export function transportOf(options: ConnectOptions): Transport {
     throw new TypeError("Cannot use tls: A custom fetch must configure its own certificates");
   }
   const base = options.tls === undefined ? defaultTransport() : tlsTransport(options.tls);
+  const { fetch = lookupGate.guard(base.fetch) } = options;
   // A custom `fetch` must receive all requests.
-  const { fetch = base.fetch, webSocket = options.fetch === undefined && base.webSocket } = options;
+  const { webSocket = options.fetch === undefined && base.webSocket } = options;
   const fetchOnce = options.fetchOnce ?? (options.fetch === undefined ? sendingOnce(fetch) : null);
   if (token === undefined) return { ...base, fetch, fetchOnce, webSocket };
   const authorized = (fetch: Fetch): Fetch => (url, init) =>

@@ -89,7 +89,7 @@ export class WriteSession {
   async #open(scope: RequestScope, open: () => Promise<string>): Promise<void> {
     const underWay = this.#opening;
     if (underWay !== null) {
-      await scope.limit(scope.remainingMs, (signal) => Promise.race([underWay, aborted(signal)]));
+      await scope.waitFor(underWay, scope.remainingMs);
       return;
     }
     const opening = this.#begin(open);
@@ -161,11 +161,4 @@ function hasRoom(session: OpenSession, length: number): boolean {
   const [oldest = session.nextSequence] = session.pending;
   const fits = session.pending.size === 0 || session.length + length <= SESSION_LENGTH_MAX;
   return fits && session.nextSequence - oldest < SESSION_WINDOW;
-}
-
-/** Resolves when a signal is aborted. */
-export function aborted(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    signal.addEventListener("abort", () => resolve(), { once: true });
-  });
 }

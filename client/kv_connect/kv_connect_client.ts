@@ -66,18 +66,15 @@ export class KvConnectClient implements AsyncDisposable {
     const shared = { send, timers, endpoints, closed: this.#closing.signal };
     const discovery = new Discovery({ ...shared, isLearning });
     const context = { ...shared, random, discovery, timeoutMs, attemptStepMs: ATTEMPT_STEP_MS };
-    const limiter = () => new Limiter({ timers, places: IN_FLIGHT_MAX });
+    const limiter = () =>
+      new Limiter({ timers, places: IN_FLIGHT_MAX, obstacle: () => this.obstacle });
     this.timers = timers;
     this.random = random;
     this.#endpoints = endpoints;
     this.#discovery = discovery;
     this.#timeoutMs = timeoutMs;
     this.#requesterOn = (fetch) =>
-      new Requester({
-        ...context,
-        send: httpSender({ fetch, fetchOnce }),
-        mayResend: fetchOnce === null,
-      });
+      new Requester({ ...context, send: httpSender({ fetch, fetchOnce }) });
     this.#requester = this.#requesterOn(fetch);
     this.#limiters = { reads: limiter(), writes: limiter(), watches: limiter() };
     this.#lanes = new WatchLanes(options, fetch);
@@ -86,6 +83,11 @@ export class KvConnectClient implements AsyncDisposable {
       close();
       await options.onClose?.();
     };
+  }
+
+  /** The reason why reads and writes are being retried; undefined if none are. */
+  get obstacle(): Error | undefined {
+    return this.#requester.obstacle;
   }
 
   /** Sends the request of a metadata exchange. */

@@ -2,6 +2,7 @@
 // so only the first few use the client's usual `fetch`, and further ones share HTTP/2 connections.
 
 import type { Fetch } from "../http/attempt.ts";
+import { lookupGate } from "../http/lookup_gate.ts";
 import { transportOf } from "../http/transport.ts";
 import type { ConnectOptions } from "../options.ts";
 import { http2Fetch } from "./http2_fetch.ts";
@@ -48,7 +49,7 @@ export class WatchLanes {
     // A custom `fetch` must receive all requests.
     const shared = custom === undefined ? http2Fetch(tls) : null;
     if (shared === null) return this.#usual;
-    const { fetch } = transportOf({ endpoints, token, fetch: shared.fetch });
+    const { fetch } = transportOf({ endpoints, token, fetch: lookupGate.guard(shared.fetch) });
     const lane: Lane = {
       // A proxy may speak only HTTP/1.1.
       fetch: (url, init) => fetch(url, init).catch(() => this.#usual.fetch(url, init)),

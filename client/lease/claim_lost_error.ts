@@ -1,6 +1,6 @@
 // The loss of a lock, a leadership or a message of a queue.
 
-import { KvError } from "../kv_error.ts";
+import { KvError, withCause } from "../kv_error.ts";
 
 const EXPLANATIONS: Readonly<Record<ClaimLostError["kind"], string>> = {
   deleted: "Its key was deleted",
@@ -42,13 +42,15 @@ export class ClaimLostError extends KvError {
    * Creates the error.
    *
    * @param what The name of what was held, such as `lock nightly`.
+   * @param cause The failure that has led to the loss, which the message then names.
    */
-  constructor(what: string, kind: ClaimLostError["kind"]) {
+  constructor(what: string, kind: ClaimLostError["kind"], cause?: unknown) {
     super(`Lost the ${what}: ${EXPLANATIONS[kind]}`, {
       code: "lease_not_found",
       retryable: false,
       outcome: "unknown",
     });
     this.kind = kind;
+    withCause(this, cause);
   }
 }

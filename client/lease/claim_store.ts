@@ -45,6 +45,10 @@ export class ClaimStore {
     this.#leases = leases;
   }
 
+  get obstacle(): Error | undefined {
+    return this.#leases.obstacle;
+  }
+
   grant(ttl: number, options: RequestOptions): Promise<LeaseTerm> {
     return this.#leases.grantWithoutKeepAlive({ ttl, ...options });
   }

@@ -106,7 +106,7 @@ export class Hold {
     } catch (error) {
       if (!(error instanceof KvError) || error instanceof ClaimLostError) throw error;
       // The outcome of the release would pass for that of the callback.
-      throw Object.assign(new ClaimLostError(this.#place.what, "unreachable"), { cause: error });
+      throw new ClaimLostError(this.#place.what, "unreachable", error);
     }
     return result;
   }

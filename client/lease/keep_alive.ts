@@ -1,6 +1,6 @@
 // Renews a lease, and reports when it has ended.
 
-import { KvError } from "../kv_error.ts";
+import { KvError, withCause } from "../kv_error.ts";
 import { onAbort } from "../http/request_scope.ts";
 import type { LeaseRequestOptions, RequestOptions } from "../request_options.ts";
 import type { Timers } from "../http/timers.ts";
@@ -52,6 +52,8 @@ export interface KeepAliveOptions {
 const RENEW_SHARE = 1 / 3;
 /** The delay after a failed renewal, in milliseconds. */
 const RETRY_MS = 250;
+/** A renewal with less time than this may fail for that reason alone. */
+const TELLING_MS_MIN = 1_000;
 
 /** Renews one lease. */
 export class KeepAlive {
@@ -63,6 +65,8 @@ export class KeepAlive {
   #term: LeaseTerm;
   /** Whether a renewal was sent after the last successful one. */
   #hasAsked = false;
+  /** The reason why those renewals have failed. */
+  #failure: unknown;
   #cancel: () => void = () => {};
   #underWay: AbortController | null = null;
 
@@ -102,7 +106,7 @@ export class KeepAlive {
     if (overdueMs < 0 || this.signal.aborted) return;
     // A process that runs has asked for a renewal, and notices the end on time.
     const hasRun = this.#hasAsked && overdueMs < this.#term.ttl * 1_000 * RENEW_SHARE;
-    this.end(this.#errorOf(hasRun ? "unreachable" : "paused"));
+    this.end(withCause(this.#errorOf(hasRun ? "unreachable" : "paused"), this.#failure));
   }
 
   #endWith(signal: AbortSignal | undefined, reasonOf: () => unknown): void {
@@ -137,12 +141,16 @@ export class KeepAlive {
       await renew({ timeoutMs: leftMs, signal: underWay.signal });
       this.#term = { ...this.#term, sentMs };
       this.#hasAsked = false;
+      this.#failure = undefined;
       this.#schedule(this.#renewalMs - timers.nowMs());
     } catch (error) {
       if (this.signal.aborted) return;
       if (error instanceof KvError && error.code === "lease_not_found") {
         return this.end(this.#errorOf("lease_ended"));
       }
+      // A renewal may consist of several requests.
+      underWay.abort(error);
+      if (this.#failure === undefined || leftMs >= TELLING_MS_MIN) this.#failure = error;
       this.#schedule(RETRY_MS);
     }
   }

@@ -28,6 +28,11 @@ export class Leases {
     this.#context = context;
   }
 
+  /** The reason why requests are being retried; undefined if none are. */
+  get obstacle(): Error | undefined {
+    return this.#context.requester.obstacle;
+  }
+
   async grant(options: LeaseOptions): Promise<Lease> {
     return await this.#leaseOf(await this.grantWithoutKeepAlive(options), options);
   }

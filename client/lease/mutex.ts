@@ -9,12 +9,11 @@ import type { ClaimOptions } from "./claim.ts";
 import type { ClaimStore } from "./claim_store.ts";
 import { Hold, isOverwritten } from "./hold.ts";
 import { inStoreOf, KeepAlive, type LeaseTerm, withTimeLeft } from "./keep_alive.ts";
-import { KvError } from "../kv_error.ts";
+import { KvError, withCause } from "../kv_error.ts";
 import type { LeaseContext } from "./lease.ts";
 import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
 import { RequestScope } from "../http/request_scope.ts";
 import { backoffMs } from "../http/retry.ts";
-import type { Timers } from "../http/timers.ts";
 import type { Entry } from "../txn/txn_operation.ts";
 import type { Value } from "../txn/value.ts";
 
@@ -70,7 +69,7 @@ export async function claim(
     if (taken === null) throw timeoutOf(timeoutMs, { isBehind: true });
     return taken;
   }
-  const waitLimit = new WaitLimit(request.options, store.timers);
+  const waitLimit = new WaitLimit(request.options, store);
   try {
     for (let attempts = 1;; attempts++) {
       try {
@@ -224,10 +223,13 @@ class WaitLimit {
   readonly #scope: RequestScope;
   readonly #cancel: () => void;
 
-  constructor({ signal, ...options }: ClaimOptions, timers: Timers) {
+  constructor({ signal, ...options }: ClaimOptions, store: ClaimStore) {
+    const { timers } = store;
     const timeoutMs = timeoutMsOf(options, Infinity);
     this.#scope = new RequestScope(timers, Infinity, [signal, this.#ended.signal]);
-    this.#cancel = timers.after(timeoutMs, () => this.#ended.abort(timeoutOf(timeoutMs, this)));
+    this.#cancel = timers.after(timeoutMs, () => {
+      this.#ended.abort(withCause(timeoutOf(timeoutMs, this), store.obstacle));
+    });
   }
 
   get signal(): AbortSignal {

@@ -13,6 +13,7 @@ import {
   serverMs,
   unrecognized,
 } from "../http/attempt.ts";
+import { lookupGate } from "../http/lookup_gate.ts";
 import { isTimed } from "../http/operation.ts";
 import { TIMED_OUT } from "../http/request_scope.ts";
 import { Socket, type SocketContext, type SocketMessage } from "./socket.ts";
@@ -84,16 +85,15 @@ export class SocketPool {
     signal: AbortSignal,
     limitMs = OPEN_MS_MAX,
   ): Promise<Socket | null> {
-    let cancel = () => {};
-    const late = new Promise<null>((resolve) => {
-      const end = () => resolve(null);
-      cancel = this.#context.timers.after(Math.min(limitMs, OPEN_MS_MAX), end);
-      signal.addEventListener("abort", end, { once: true });
-    });
+    let end = () => {};
+    const late = new Promise<null>((resolve) => end = () => resolve(null));
+    const cancel = this.#context.timers.after(Math.min(limitMs, OPEN_MS_MAX), end);
+    signal.addEventListener("abort", end);
     try {
       return await Promise.race([this.#opened(endpoint), late]);
     } finally {
       cancel();
+      signal.removeEventListener("abort", end);
     }
   }
 
@@ -106,6 +106,7 @@ export class SocketPool {
     if (pooled.socket?.isEnded === true) pooled.socket = null;
     if (pooled.socket === null) {
       if (this.#isClosed || timers.nowMs() < pooled.backoffUntilMs) return null;
+      if (lookupGate.isLookingUp(endpoint)) return null;
       pooled.socket = new Socket(endpoint, this.#context);
       pooled.isResting = false;
       this.#closeWhenIdle(pooled);

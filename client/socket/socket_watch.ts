@@ -2,6 +2,7 @@
 
 import { isFailure, isWatchMessage } from "../http/response_checks.ts";
 import { unrecognized } from "../http/attempt.ts";
+import { LimitError } from "../http/request_scope.ts";
 import type { Socket, SocketMessage } from "./socket.ts";
 import type { SocketPool } from "./socket_pool.ts";
 import type { WatchMessage } from "../watch/watch_event.ts";
@@ -37,7 +38,12 @@ class SocketWatch {
     if (this.#watch === null) this.#push(null);
     else socket.follow(this.#watch, (message) => this.#push(message));
     if (signal.aborted) this.#push(null);
-    signal.addEventListener("abort", () => this.#push(null), { once: true });
+    const { heardMs } = socket;
+    signal.addEventListener("abort", () => {
+      this.#push(null);
+      // Further watches would only pile up in a connection on which nothing has arrived.
+      if (signal.reason instanceof LimitError && socket.heardMs === heardMs) socket.close();
+    }, { once: true });
   }
 
   async *messages(): AsyncGenerator<WatchMessage, void, undefined> {

@@ -7,7 +7,6 @@ import { RequestScope, TIMED_OUT } from "../http/request_scope.ts";
 import { backoffMs, silence } from "../http/retry.ts";
 import { selectionFields } from "../txn/selection.ts";
 import type { Timers } from "../http/timers.ts";
-import { aborted } from "../http/write_session.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
 import type { WatchEvent, WatchMessage, WatchMessageEvent, WatchOptions } from "./watch_event.ts";
 import { type OpenWatch, WatchBroken, type WatchFields } from "./watch_stream.ts";
@@ -106,6 +105,7 @@ export async function* follow(
   const scope = new RequestScope(timers, Infinity, [closed, left, options.signal]);
   const position = positionOf(options, endpoints.generation);
   let attempts = 0;
+  let resets = 0;
   let endpoint: string | undefined;
   try {
     for (;;) {
@@ -116,6 +116,8 @@ export async function* follow(
         position.handled = { revision: 0, key: undefined };
       }
       if (position.isBehind) {
+        // Under load, a short history may be compacted again before each watch begins.
+        if (resets > 0) await scope.sleep(backoffMs(resets, random()));
         const state = await listed(context, options);
         if (state === null || position.generation !== endpoints.generation) {
           await scope.sleep(backoffMs(++attempts, random()));
@@ -124,12 +126,13 @@ export async function* follow(
         const { revision, entries } = state;
         position.next = revision + 1;
         position.isBehind = false;
+        resets++;
         yield { type: "reset", revision, entries };
       }
       endpoint = endpoints.choose({ preference: "any", avoid: endpoint });
       try {
         for await (const event of connect(context, { scope, endpoint, position, options })) {
-          attempts = 0;
+          attempts = resets = 0;
           if (event.type !== "bookmark" || options.bookmarks === true) yield event;
         }
       } catch (error) {
@@ -157,7 +160,7 @@ async function checkOthers(
   { scope, endpoint }: { readonly scope: RequestScope; readonly endpoint: string },
 ): Promise<void> {
   const checked = Promise.all(endpoints.urls.filter((url) => url !== endpoint).map(check));
-  await scope.limit(SILENCE_MS_MAX, (signal) => Promise.race([checked, aborted(signal)]));
+  await scope.waitFor(checked, SILENCE_MS_MAX);
 }
 
 /** Returns the current entries; null after a failure that may pass. */

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { connect } from "@raftkv/client";
-import { aborted } from "../../client/http/write_session.ts";
+import { anyAborted } from "../../cli/stop_signal.ts";
 import { VirtualTime } from "./virtual_time.ts";
 
 /** Three nodes, of which only the last responds after the first watch has begun. A watch gets one bookmark. */
@@ -12,7 +12,7 @@ function twoFallSilent() {
     const { hostname, pathname } = new URL(address);
     if (pathname === "/v1/watch") watched.push(hostname);
     const isLater = watched.length > 1 || time.nowMs() > 0;
-    if (isLater && hostname !== "n3.test") await aborted(signal!);
+    if (isLater && hostname !== "n3.test") await anyAborted(signal!);
     signal!.throwIfAborted();
     const body = pathname === "/health"
       ? '{"status":"ok"}'

@@ -281,3 +281,18 @@ Deno.test("a client closes although a node never says goodbye", async () => {
 function healthy(): Promise<Response> {
   return Promise.resolve(Response.json({ status: "ok" }));
 }
+
+Deno.test("a watch leaves a socket on which nothing arrives", async () => {
+  const time = new VirtualTime();
+  const sockets: FakeSocket[] = [];
+  const webSocket = () => sockets[sockets.push(new FakeSocket(() => {})) - 1]!;
+  const options = { endpoints: ["http://n1.test"], discover: false, fetch: healthy, webSocket };
+  await using kv = connect({ ...options, timers: time });
+  // Their pauses never coincide, so the socket is never idle.
+  for (const key of ["a", "b"]) {
+    kv.watch({ key });
+    await time.pass(7_000);
+  }
+  await time.pass(30_000);
+  assert(sockets.length > 1, `${sockets[0]?.frames}`);
+});

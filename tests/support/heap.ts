@@ -1,3 +1,7 @@
+// Measurements of the heap.
+
+import { getHeapSpaceStatistics } from "node:v8";
+
 /**
  * The flags of a process that measures its heap.
  *
@@ -5,3 +9,9 @@
  * do so at any moment, and a reading is off by up to a megabyte.
  */
 export const HEAP_MEASURING_FLAGS = "--v8-flags=--expose-gc,--single-threaded";
+
+/** Returns the used bytes of the heap, without compiled code. */
+export function heapDataBytes(): number {
+  return getHeapSpaceStatistics().filter(({ space_name }) => !/code|trusted/.test(space_name))
+    .reduce((sum, space) => sum + space.space_used_size, 0);
+}

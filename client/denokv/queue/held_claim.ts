@@ -30,14 +30,16 @@ export interface Claim {
 export interface HeldClaimContext {
   readonly timers: Timers;
   readonly outbox: Outbox;
+  /** Returns the reason why requests are being retried. */
+  readonly obstacle: () => Error | undefined;
   readonly leaseMs: number;
 }
 
 const WHAT = "claim of a message";
 
 /** Returns the error for a lost message. */
-export function lostMessage(kind: ClaimLostError["kind"]): ClaimLostError {
-  return new ClaimLostError(WHAT, kind);
+export function lostMessage(kind: ClaimLostError["kind"], cause?: unknown): ClaimLostError {
+  return new ClaimLostError(WHAT, kind, cause);
 }
 
 /** One claim, from its write until its last result. */
@@ -53,6 +55,8 @@ export class HeldClaim {
   /** The number of beats since the last successful renewal was sent. */
   #beats: number;
   #isRenewing = false;
+  /** The refusal of the last renewal. */
+  #failure: unknown;
   #isEnded = false;
 
   constructor({ lease, versionstamp, sentMs }: Claim, context: HeldClaimContext) {
@@ -79,10 +83,12 @@ export class HeldClaim {
     try {
       await outbox.send({ mutations: [set(this.lease.key, this.lease.value)] });
       this.expireIfOverdue();
+      this.#failure = undefined;
       this.#beats -= beats;
       this.#extend(sentMs);
-    } catch {
+    } catch (error) {
       // The next beat tries again.
+      this.#failure = error;
     }
     this.#isRenewing = false;
   }
@@ -118,7 +124,8 @@ export class HeldClaim {
   }
 
   #expire(): void {
-    const loss = lostMessage(this.isCutOff ? "unreachable" : "paused");
+    const cause = this.#context.obstacle() ?? this.#failure;
+    const loss = this.isCutOff ? lostMessage("unreachable", cause) : lostMessage("paused");
     for (const delivery of this.deliveries.values()) delivery.lose(loss);
   }
 }

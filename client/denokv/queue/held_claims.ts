@@ -42,8 +42,8 @@ export class HeldClaims {
 
   /** Starts to hold a claim. */
   add(claim: Claim): HeldClaim {
-    const { connection: { timers }, outbox, leaseMs } = this.#context;
-    const held = new HeldClaim(claim, { timers, outbox, leaseMs });
+    const { connection: { timers, obstacle }, outbox, leaseMs } = this.#context;
+    const held = new HeldClaim(claim, { timers, obstacle, outbox, leaseMs });
     this.#claims.set(claim.lease.key, held);
     for (const wakeup of this.#wakeups) wakeup.ring();
     return held;

@@ -182,6 +182,7 @@ Deno.test("an outage aborts the signal within the lease, and uses no attempt", a
   worker.network.isDown = true;
   await worker.passUntil(() => signal.aborted);
   assertEquals([kindOf(signal.reason), worker.nowMs()], ["unreachable", LEASE_MS]);
+  assertEquals(signal.reason.cause.message.split(",")[0], "Attempts have failed");
   worker.network.isDown = false;
   await worker.passUntil(() => worker.deliveries.length === 2);
   assertEquals([worker.deliveries[1]?.attempt, worker.errors], [1, [signal.reason]]);
