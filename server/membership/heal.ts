@@ -7,7 +7,14 @@ import { hasName, type Member } from "@raftkv/core/raft";
 import { type EmptyNode, nextHealingStep, type Survey } from "@raftkv/core/replica";
 import type { NodeConfig } from "../config/config.ts";
 import { checkListedUrl, isListedUrl } from "./advertised_url.ts";
-import { askToHeal, type Joined, JoinRefusedError, type JoinRequest, pauseAfter } from "./join.ts";
+import {
+  askToHeal,
+  type Joined,
+  JoinRefusedError,
+  type JoinRequest,
+  pauseAfter,
+  problemReporter,
+} from "./join.ts";
 import {
   askMembers,
   type MembersClientOptions,
@@ -34,7 +41,7 @@ export interface HealRequest
  */
 export async function healEmptyNode(request: HealRequest): Promise<Joined | null> {
   const { node, others, onEvent } = request;
-  let reported = "";
+  const report = problemReporter(onEvent);
   for (let round = 0;; round++) {
     const results = new Map<Member, MembersResult>();
     const surveys = await Promise.all(
@@ -59,10 +66,7 @@ export async function healEmptyNode(request: HealRequest): Promise<Joined | null
       : await rejoin(request, { round, witnesses: step.witnesses, results });
     if (!("problem" in outcome)) return outcome;
     // Members that start together miss each other at first.
-    if (round >= QUIET_ROUNDS && outcome.problem !== reported) {
-      onEvent({ kind: "joining", ...outcome });
-      reported = outcome.problem;
-    }
+    if (round >= QUIET_ROUNDS) report(outcome.url, outcome.problem);
     await pauseAfter(round, request);
   }
 }

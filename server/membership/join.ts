@@ -167,17 +167,26 @@ async function retry<T>(
   { urls, onEvent, ...client }: Pick<JoinRequest, "urls" | keyof MembersClientOptions | "onEvent">,
   attempt: (url: string) => Promise<T | string>,
 ): Promise<T> {
-  let reported = "";
+  const report = problemReporter(onEvent);
   for (let round = 0;; round++) {
     for (const url of urls) {
       const result = await attempt(url);
       if (typeof result !== "string") return result;
-      const problem = `${url}: ${result}`;
-      if (problem !== reported) onEvent({ kind: "joining", url, problem: result });
-      reported = problem;
+      report(url, result);
     }
     await pauseAfter(round, client);
   }
+}
+
+/** Returns a function that reports the problem at a URL, unless it is the same as the last one there. */
+export function problemReporter(
+  onEvent: JoinRequest["onEvent"],
+): (url: string, problem: string) => void {
+  const reported = new Map<string, string>();
+  return (url, problem) => {
+    if (problem !== reported.get(url)) onEvent({ kind: "joining", url, problem });
+    reported.set(url, problem);
+  };
 }
 
 /** Waits longer after each round of attempts. Rejects with the reason of the signal. */
