@@ -22,6 +22,8 @@ export class AuthTasks {
   #authIndex = 0;
   #owesWarning: boolean;
   #isWaiting = false;
+  /** No attempt begins before this time. The failure of one causes the next turn. */
+  #dueMs = -Infinity;
 
   constructor(service: AuthService, version: ClusterVersion, options: AuthTaskOptions) {
     this.#service = service;
@@ -43,16 +45,17 @@ export class AuthTasks {
   }
 
   /** Follows the replica. */
-  onTurn(): void {
+  onTurn(nowMs: number): void {
     const { guard, isStopping } = this.#service;
     if (guard.isBehind && this.#authIndex <= this.#service.status().appliedIndex) {
       guard.pendingAuth = null;
     }
     const mustEnable = this.#mustEnable;
     if (this.#isWaiting || isStopping || !(mustEnable || this.#owesWarning)) return;
-    if (this.#service.status().leaderId === null) return;
+    if (nowMs < this.#dueMs || this.#service.status().leaderId === null) return;
     if (mustEnable && this.#version.outdatedMembers().length > 0) return;
     this.#isWaiting = true;
+    this.#dueMs = nowMs + this.#options.config.timing.heartbeatMs;
     // Only the latest state says whether authentication is enabled.
     this.#service.readThen({ consistency: "linearizable" }, LIMIT, {
       resolve: () => this.#onCaughtUp(),

@@ -54,8 +54,8 @@ export function createStoreApi(options: KvNodeServiceOptions): NodeApi<KvNodeSer
     parts: [
       ...service.parts(),
       memoryReporter(service, onEvent),
-      { onTurn: () => authTasks.onTurn() },
-      { onTurn: () => quota.onTurn() },
+      { onTurn: (nowMs) => authTasks.onTurn(nowMs) },
+      { onTurn: (nowMs) => quota.onTurn(nowMs) },
       { drain: () => atomicWrites.drain() },
       { onTurn: () => etcd.onTurn(replica.leaderId), stop: () => etcd.stop() },
       { onTurn: () => version.onTurn(), stop: () => version.stop() },
