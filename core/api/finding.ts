@@ -23,6 +23,7 @@ export interface Finding {
     | "certificate"
     | "credentials"
     | "quota"
+    | "memory"
     | "disk"
     | "sync"
     | "backup"

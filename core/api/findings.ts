@@ -20,9 +20,9 @@ export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
     ...differentContents(status),
     ...[silentMembers, waitingLearners, versions, clocks, smallHosts, quota, backupFindings]
       .flatMap((check) => check(status)),
-    ...[certificate, credentials, disk, unsavedState, syncs, openPort].flatMap((check) =>
-      machinesOf(status).flatMap(check)
-    ),
+    ...[certificate, credentials, processMemory, disk, unsavedState, syncs, openPort].flatMap((
+      check,
+    ) => machinesOf(status).flatMap(check)),
   ];
   return ["critical", "warning"].flatMap((level) => all.filter((each) => each.level === level));
 }
@@ -62,6 +62,11 @@ const EXPIRY_CRITICAL_MS = 7 * DAY_MS;
 
 /** A leader whose syncs take longer than a heartbeat begins to lose elections. */
 const SYNC_MS_MAX = 100;
+
+/** A node with a full store stays below 80% of its memory, except in a burst of large requests. */
+const RESIDENT_PART_MAX = 0.9;
+/** V8 gives up before its limit, which includes the young generation. */
+const HEAP_PART_MAX = 0.8;
 
 function silentMembers(
   { nodes, leaderId, machineVersion }: ClusterStatusAnswer,
@@ -252,6 +257,26 @@ function whereQuotaIsSet(nodes: ClusterStatusAnswer["nodes"], bytes: number): st
   return silent.length === 0
     ? ""
     : ` on ${silent.join(" or ")}: its quota counts until it returns or is removed`;
+}
+
+function processMemory({ host, nodeId }: Machine): readonly Finding[] {
+  if (host?.process === undefined) return [];
+  const { residentBytes, residentBytesMax, heapBytes, heapBytesMax } = host.process;
+  const warning = (used: number, limit: number, what: "memory" | "heap"): Finding => ({
+    kind: "memory",
+    level: "warning",
+    problem: `The process of ${nodeId} uses ${mebibytesOf(used)} of its ${
+      mebibytesOf(limit)
+    } MiB of ${what}.`,
+    remedy:
+      `If that lasts, restart it with more ${what}, or reduce connections, watches and large requests.`,
+  });
+  const isMemoryHigh = residentBytes > residentBytesMax * RESIDENT_PART_MAX;
+  const isHeapHigh = heapBytes > heapBytesMax * HEAP_PART_MAX;
+  return [
+    ...isMemoryHigh ? [warning(residentBytes, residentBytesMax, "memory")] : [],
+    ...isHeapHigh ? [warning(heapBytes, heapBytesMax, "heap")] : [],
+  ];
 }
 
 function disk({ host, nodeId, shortOfRoom, shortOfRoomSince: since }: Machine): readonly Finding[] {

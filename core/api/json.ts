@@ -323,6 +323,17 @@ export interface HostJson extends TypeOf<"Host"> {
     /** The free space; left out unless the node has the permission `--allow-sys=statfs`. */
     readonly freeBytes?: number;
   };
+  /** The memory of its process; left out by earlier releases. */
+  readonly process?: {
+    /** The resident memory. */
+    readonly residentBytes: number;
+    /** The memory that the process may use. */
+    readonly residentBytesMax: number;
+    /** The used part of V8's heap. */
+    readonly heapBytes: number;
+    /** The limit of that heap. */
+    readonly heapBytesMax: number;
+  };
   /** The typical time of a sync in the last five minutes; left out after few syncs. */
   readonly syncMs?: number;
   /** The quota that fits its memory; left out unless it keeps a larger one for the store. */

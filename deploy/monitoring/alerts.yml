@@ -72,6 +72,23 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The store of {{ $labels.instance }} is full: delete keys or raise --quota-bytes"
+      - alert: RaftKVProcessMemoryHigh
+        expr: process_resident_memory_bytes / raftkv_process_memory_limit_bytes > 0.9
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The process of {{ $labels.instance }} has used 90% of its memory"
+      - alert: RaftKVProcessHeapHigh
+        expr: process_heap_bytes / raftkv_process_heap_limit_bytes > 0.8
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The process of {{ $labels.instance }} has used 80% of its heap"
+      - alert: RaftKVContentsDiffer
+        expr: raftkv_server_contents_differ == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} sees members with different contents: run raftkv health"
       - alert: RaftKVManyConnections
         expr: raftkv_network_connections / raftkv_network_connections_max > 0.8
         for: 5m

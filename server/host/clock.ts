@@ -14,6 +14,12 @@ export function instantOf(clock: Clock): Instant {
   return { monotonicMs, wallMs, systemMs: clock.dateMs() };
 }
 
+/** Reads the clock for a program's machine. It has no leases, so its timestamps follow the date. */
+export function datedInstantOf(clock: Clock): Instant {
+  const systemMs = clock.dateMs();
+  return { monotonicMs: clock.nowMs(), wallMs: Math.max(0, Math.round(systemMs)), systemMs };
+}
+
 /** Returns the timers of a clock as the transport takes them. */
 export function meshTimersOn(clock: Clock): Timers {
   return {

@@ -8,7 +8,10 @@
 export interface ApplyContext {
   /** The log index of the command, which is greater for each later one. */
   readonly index: number;
-  /** The wall-clock time at which the leader received the command, in milliseconds since 1970. */
+  /**
+   * The date of the leader's system when it received the command, in milliseconds since 1970. It may
+   * be earlier than that of the command before, if the leader has changed or its clock was corrected.
+   */
   readonly timeMs: number;
   /** The version under which the command was proposed. No later command has a lower one. */
   readonly version: number;

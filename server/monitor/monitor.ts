@@ -10,7 +10,7 @@ import { Sampler } from "./sampler.ts";
 import type { BackupDirectoryJson, MemoryJson } from "@raftkv/core/api";
 import type { MemoryUsage, RetentionPolicy } from "@raftkv/core/kv";
 import type { BackupState } from "@raftkv/core/raft";
-import type { Clock, Host } from "../host/host.ts";
+import type { Clock, Host, MemoryLimits } from "../host/host.ts";
 
 /** The state of the process around a store. */
 export interface NodeGauges {
@@ -56,6 +56,8 @@ export class Monitor implements RequestLog {
   readonly fsync = new Histogram();
   readonly apply = new Histogram();
   readonly disk: DiskGauge;
+  /** The limits of the process. */
+  readonly memoryLimits: MemoryLimits;
   readonly onsets: Onsets;
   readonly recentEvents = new RecentEvents();
   readonly sampler: Sampler = new Sampler(this);
@@ -77,7 +79,8 @@ export class Monitor implements RequestLog {
   readonly #routes = new Map<string, Map<string, RouteMonitor>>();
   readonly #clock: Clock;
 
-  constructor(host: Host) {
+  constructor(host: Host, memoryLimits = host.resources.memoryLimits()) {
+    this.memoryLimits = memoryLimits;
     this.#clock = host.clock;
     this.disk = new DiskGauge(host);
     this.onsets = new Onsets(host.clock);

@@ -15,6 +15,8 @@ export type NodeEvent =
   | { readonly kind: "damaged"; readonly lostEntries: number; readonly isStateLost: boolean }
   /** The node has replaced all damaged data. */
   | { readonly kind: "repaired" }
+  /** A snapshot of the leader has replaced the node's state, up to the entry at `index`. */
+  | { readonly kind: "snapshot_installed"; readonly index: LogIndex; readonly sizeBytes: number }
   /** The disk is nearly full. The node serves, but as leader accepts only writes that free space. */
   | { readonly kind: "short_of_room" }
   /** The disk has free space again. */

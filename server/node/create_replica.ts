@@ -1,20 +1,18 @@
 // Creates the replica of a node from its settings and its stored state.
 
-import type { Random, Storage } from "@raftkv/core";
+import type { Instant, Random, Storage } from "@raftkv/core";
 import { VERSIONS } from "@raftkv/core/internal";
 import { KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
 import { type Configuration, DEFERRING_FLOW_CONTROL, type NodeId } from "@raftkv/core/raft";
 import { Replica, type StateMachine } from "@raftkv/core/replica";
 import type { NodeConfig } from "../config/config.ts";
 import { timingOf } from "../config/timing.ts";
-import { instantOf } from "../host/clock.ts";
-import type { Host } from "../host/host.ts";
 import { ProgramMachine } from "../machine/program_machine.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 
 /** The parts of a node that its replica needs. */
 export interface ReplicaSources<Result> {
-  readonly host: Host;
+  readonly now: () => Instant;
   readonly config: NodeConfig;
   readonly nodeId: NodeId;
   /** Identifies the data directory; undefined without one. */
@@ -42,7 +40,7 @@ export function createReplica<Result>(parts: ReplicaSources<Result>): Replica<Re
     ...machine instanceof KvStateMachine && { hashContents: () => machine.hashContents() },
     mayHaveChanged: isOfProgram,
     random: parts.random,
-    now: instantOf(parts.host.clock),
+    now: parts.now(),
     timing: timingOf(config),
     windows: DEFERRING_FLOW_CONTROL,
     initialConfiguration: parts.initialConfiguration,

@@ -12,6 +12,7 @@ const HOST = {
   shortOfRoom: false,
   lacks: [],
   syncMs: 100,
+  process: { residentBytes: 900, residentBytesMax: 1_000, heapBytes: 80, heapBytesMax: 100 },
   certificate: { subject: "CN=ca", expiresMs: 130 * DAY_MS },
   disk: { usedBytes: 50 * MIB, boundBytes: 200 * MIB, freeBytes: 150 * MIB },
 };
@@ -46,6 +47,8 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
   [withPeer({ reachable: false, waitsFor: "connection" }), /^member warning n2 stays a learner/],
   [withPeer({ waitsFor: "quota", quotaBytes: 2 ** 23 }), /^quota warning n2 stays .* of 8 MiB/],
   [{ ...withPeer({ reachable: false }), leaderId: null }, /^member critical .* raftkv recover/],
+  [withHost({ process: { ...HOST.process, residentBytes: 901 } }), /^memory warning .* of memory/],
+  [withHost({ process: { ...HOST.process, heapBytes: 81 } }), /^memory warning .* of heap/],
   [withPeer({ clusterVersionMax: 3 }), /^version warning n2 holds the cluster at version 3/],
   [withPeer({ clockSkewMs: -5_000 }), /^clock warning The clock of n1 is 5 s ahead of that of n2/],
   [expiringOn(129), /^certificate warning .*"CN=ca".* expires in 29 d/],

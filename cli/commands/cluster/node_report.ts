@@ -41,7 +41,7 @@ export type NodeReport =
   | AsReport<Extract<NodeEvent, { kind: "clock_skew" | "clocks_agree" | "cluster_version" }>>
   | AsReport<Extract<NodeEvent, { kind: `memory_${string}` | `contents_${string}` }>>
   | { readonly event: "faulty_credentials"; readonly reason: string }
-  | AsReport<Extract<NodeEvent, { kind: `backup_${string}` }>>
+  | AsReport<Extract<NodeEvent, { kind: `backup_${string}` | "snapshot_installed" }>>
   | { readonly event: "internal_error"; readonly message: string }
   | { readonly event: "failed"; readonly message: string }
   | { readonly event: "stopped" };
@@ -89,6 +89,7 @@ export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
   started: "info",
   reading: "info",
   repaired: "info",
+  snapshot_installed: "info",
   has_room: "info",
   joined: "info",
   catching_up: "info",
@@ -160,6 +161,7 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "contents_differ":
     case "contents_agree":
     case "cluster_version":
+    case "snapshot_installed":
       return describeCluster(report, node);
     case "unprotected":
       return report.lacks === "tokens"
@@ -201,7 +203,14 @@ export function describeSkew(
   return `the clock of ${peer} is ${seconds} s ${side} that of ${observer}: check NTP on both hosts`;
 }
 
-type ClusterEvent = `${"leader" | "peer" | "clock" | "clocks" | "contents" | "cluster"}_${string}`;
+type ClusterEvent = `${
+  | "leader"
+  | "peer"
+  | "clock"
+  | "clocks"
+  | "contents"
+  | "cluster"
+  | "snapshot"}_${string}`;
 
 function describeCluster(
   report: Extract<NodeReport, { event: ClusterEvent }>,
@@ -227,6 +236,9 @@ function describeCluster(
       return "the contents of the members agree again";
     case "cluster_version":
       return `the cluster version is ${report.version}`;
+    case "snapshot_installed":
+      return `installed a snapshot of the leader: ${counted(report.sizeBytes, "byte")}, ` +
+        `up to entry ${report.index.toLocaleString("en-US")}`;
   }
 }
 

@@ -357,6 +357,8 @@ export const CLUSTER_SHAPES = {
     shortOfRoom: "boolean",
     /** Its disk as last measured; left out before that, and without a data directory. */
     disk: "Disk?",
+    /** The memory of its process; left out by earlier releases. */
+    process: "ProcessMemory?",
     /** The typical time of a sync in the last five minutes; left out after few syncs. */
     syncMs: "number?",
     /** The quota that fits its memory; left out unless it keeps a larger one for the store. */
@@ -406,6 +408,16 @@ export const CLUSTER_SHAPES = {
     boundBytes: "integer",
     /** The free space; left out unless the node has the permission `--allow-sys=statfs`. */
     freeBytes: "integer?",
+  },
+  ProcessMemory: {
+    /** The resident memory. */
+    residentBytes: "integer",
+    /** The memory that the process may use. */
+    residentBytesMax: "integer",
+    /** The used part of V8's heap. */
+    heapBytes: "integer",
+    /** The limit of that heap. */
+    heapBytesMax: "integer",
   },
   Sample: {
     /** The time since the sample was taken. */

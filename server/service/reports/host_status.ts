@@ -23,6 +23,8 @@ export function hostStatusOf(
   const boundBytes = diskBoundBytesOf(node, stateBytes);
   const backups = monitor.backupDirectory?.() ?? null;
   const syncMs = monitor.sampler.medianSyncMs;
+  const { residentBytes, heapUsedBytes: heapBytes } = host.resources.usage();
+  const { memoryBytes: residentBytesMax, heapBytes: heapBytesMax } = monitor.memoryLimits;
   const lacks = [
     ...guard.isEnforced ? [] : ["tokens" as const],
     ...requiresTls ? [] : ["tls" as const],
@@ -34,6 +36,7 @@ export function hostStatusOf(
     isReachable,
     shortOfRoom: isShortOfRoom,
     lacks: isReachable ? lacks : [],
+    process: { residentBytes, residentBytesMax, heapBytes, heapBytesMax },
     ...backups === null ? {} : { backups },
     retention: isShortOfRoom ? { ...node.retention, bytesMax: 0 } : node.retention,
     ...certificate === null ? {} : { certificate },

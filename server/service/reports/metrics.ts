@@ -27,7 +27,7 @@ export async function metricsText(service: ClusterService): Promise<string> {
     ...backupMetrics(service),
     ...store === undefined ? machineMetrics(service) : storeMetrics(service, store),
     ...node === undefined ? [] : await nodeMetrics(host, node, service.stateBytes),
-    ...processMetrics(host),
+    ...processMetrics(host, monitor),
   ].join("");
 }
 
@@ -54,6 +54,11 @@ function consensusMetrics(service: ClusterService): readonly string[] {
       "raftkv_disk_wal_fsync_duration_seconds",
       "Time to write and sync a batch.",
       monitor.fsync,
+    ),
+    metric(
+      "raftkv_server_contents_differ",
+      "Whether the contents of members differ.",
+      service.contents.difference !== null,
     ),
     metric("raftkv_disk_full", "Whether the disk is nearly full.", service.isShortOfRoom),
     metric("raftkv_auth_enabled", "Whether requests need a token.", service.guard.isEnforced),
@@ -176,11 +181,17 @@ async function nodeMetrics(
   ];
 }
 
-function processMetrics({ clock, resources }: Host): readonly string[] {
+function processMetrics({ clock, resources }: Host, { memoryLimits }: Monitor): readonly string[] {
   const { residentBytes, heapUsedBytes, cpuMs } = resources.usage();
   return [
     metric("process_resident_memory_bytes", "Resident memory.", residentBytes),
     metric("process_heap_bytes", "The used part of V8's heap.", heapUsedBytes),
+    metric(
+      "raftkv_process_memory_limit_bytes",
+      "The memory that the process may use.",
+      memoryLimits.memoryBytes,
+    ),
+    metric("raftkv_process_heap_limit_bytes", "The limit of V8's heap.", memoryLimits.heapBytes),
     metric("process_cpu_seconds_total", "CPU time.", cpuMs / 1e3),
     metric(
       "process_start_time_seconds",

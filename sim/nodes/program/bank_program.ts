@@ -41,6 +41,8 @@ export class BankProgram implements Application {
   readonly #newest = new Map<Machine, number>();
   /** The revision at the last clean stop on each data directory. */
   readonly #stoppedAt = new WeakMap<PastState, number>();
+  /** The dates that the systems of the nodes have shown in their turns. */
+  readonly #dates = new Set<number | undefined>();
   #probes = 0;
 
   constructor(world: World, release: number) {
@@ -55,7 +57,13 @@ export class BankProgram implements Application {
     this.installed.set(host, release);
     this.#newest.set(host, Math.max(release, this.#newest.get(host) ?? 0));
     let lastVersion = 1;
-    const onApply = ({ version }: ApplyContext) => {
+    const onApply = ({ version, timeMs }: ApplyContext) => {
+      if (!this.#dates.has(timeMs)) {
+        this.#world.fail(
+          "clocks",
+          `${host.name} applies the time ${timeMs}, which was no node's date`,
+        );
+      }
       lastVersion = Math.max(lastVersion, machine.version);
       if (version < lastVersion || version > release) {
         const what = `version ${version} after ${lastVersion}, with release ${release}`;
@@ -72,7 +80,17 @@ export class BankProgram implements Application {
     host.expectedReport = null;
     const bank = bankOf(release, { isCorrected: this.isCorrected, onApply, onLoss });
     const machine = bank.create();
-    const node = await startMachineOn(machine, options.config, options);
+    const node = await startMachineOn(machine, options.config, {
+      ...options,
+      beforeRun: (parts) => {
+        const step = parts.replica.step.bind(parts.replica);
+        parts.replica.step = (now, input) => {
+          this.#dates.add(now.systemMs);
+          step(now, input);
+        };
+        options.beforeRun?.(parts);
+      },
+    });
     this.#checkNoReplay(host, machine.revision);
     this.#processes.set(run, { run, release, bank, machine, node });
     const onStopped = () => {

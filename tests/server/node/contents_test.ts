@@ -50,9 +50,12 @@ Deno.test("an outvoted node is fenced, and recover still finds its data", async 
   assertMatch(stdout, /not compared: n3\n/);
   assertMatch(stdout, /critical: .* differ: n1, n2 against n3. They last agreed at revision 2\./);
   assert(site.events.some(({ kind }) => kind === "contents_differ"));
+  const metrics = async () => await (await fetch(`${n1.url}/metrics`)).text();
+  assertMatch(await metrics(), /^raftkv_server_contents_differ 1$/m);
 
   await site.connect(n1).changeMembers({ remove: ["n3"] });
   await until("no finding", async () => (await health(n1, "--compare")).code === 0);
+  assertMatch(await metrics(), /^raftkv_server_contents_differ 0$/m);
   const where = ["--data", site.path("n3"), "--id", "n3", "--advertise", n3.url];
   assertEquals((await raftkv(["recover", "--force-new-cluster", "--yes", ...where])).code, 0);
   const recovered = await site.start({ data: site.path("n3") });

@@ -1,0 +1,127 @@
+// What a node does and tells when its machine has slept, or a trouble lasts.
+
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import type { Client } from "@raftkv/client";
+import { findingsOf } from "@raftkv/core/api/findings";
+import { defineStateMachine } from "@raftkv/embed";
+import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
+import { startMachineOn, startNodeOn, systemHost } from "@raftkv/server/internal";
+import { describeReport, reportOf } from "../../../cli/commands/cluster/node_report.ts";
+import { joinCluster } from "../../../server/membership/join.ts";
+import { AuthTasks } from "../../../server/node/auth_tasks.ts";
+import { until } from "../../../tools/harness/until.ts";
+import { raftkv } from "../../cli/fake_surroundings.ts";
+import { hostWithClock } from "../../support/host.ts";
+import { Hosts } from "../membership/hosts.ts";
+
+const [HOUR_MS, MIB] = [3_600_000, 2 ** 20];
+const flags = { data: ":memory:", listen: "127.0.0.1:0" };
+const CONFIG = loadNodeConfig({ flags, env: {}, file: null });
+
+Deno.test("the time of a program's command is the leader's date, wherever that jumps", async () => {
+  let dateMs = Date.now();
+  const host = hostWithClock({ dateMs: () => dateMs });
+  const definition = defineStateMachine({
+    initial: () => 0,
+    apply: (state, _: number, { timeMs }) => ({ state, result: timeMs }),
+    query: (state) => state,
+  });
+  const { node, propose } = await startMachineOn(definition.create(), CONFIG, { host });
+  await using _ = { [Symbol.asyncDispose]: () => node.close() };
+  for (const hours of [0, 8, -20]) {
+    dateMs += hours * HOUR_MS;
+    const outcome = await propose(definition.encode(0), { timeoutMs: 60_000 });
+    assertEquals(outcome.kind === "applied" && outcome.result, dateMs);
+  }
+});
+
+/** Starts a node with 512 MiB, whose process has 500 of the machine's 4,096. */
+async function startLarge(found: { readonly foundMemoryBytes?: number }) {
+  const resources = {
+    ...systemHost.resources,
+    memoryLimits: () => ({ memoryBytes: 4_096 * MIB, heapBytes: 1_024 * MIB }),
+    usage: () => ({ residentBytes: 500 * MIB, heapUsedBytes: MIB, cpuMs: 0 }),
+  };
+  const config = { ...CONFIG, ...found, memoryBytes: 512 * MIB };
+  const node = await startNodeOn({ ...systemHost, resources }, config);
+  const get = (path: string) => node.fetch(new Request(node.url + path));
+  await until("readiness", async () => (await get("/readyz")).ok);
+  return { url: node.url, get, [Symbol.asyncDispose]: () => node.close() };
+}
+
+Deno.test("a process near its memory is a warning, and fails no probe", async () => {
+  await using node = await startLarge({ foundMemoryBytes: 4_096 * MIB });
+  const health = (...flags: string[]) => raftkv(["health", "--node", node.url, ...flags]);
+  const { code, stdout } = await health("--fail-on", "critical");
+  assertMatch(stdout, /warning: The process of n1 uses 500 of its 512 MiB of memory/);
+  assertEquals([code, (await health("--strict")).code], [0, 1]);
+  for (const path of ["/livez", "/readyz", "/health"]) assert((await node.get(path)).ok, path);
+  const metrics = await (await node.get("/metrics")).text();
+  assertMatch(metrics, /^raftkv_process_memory_limit_bytes 536870912$/m);
+  assertMatch(metrics, /^raftkv_process_heap_limit_bytes 1073741824$/m);
+});
+
+Deno.test("the memory of a program does not count against the share of its node", async () => {
+  await using node = await startLarge({});
+  assertEquals(findingsOf(await (await node.get("/cluster/status")).json()), []);
+});
+
+Deno.test("a node tells of the snapshot by which it catches up", async () => {
+  await using hosts = new Hosts({ "snapshot-log-bytes-min": "1" });
+  await hosts.found("a", ["n1", "n2", "n3"]);
+  await hosts.stop("n3");
+  const clients = ["n1", "n2"].map((id) => hosts.client(id) as Client);
+  for (let round = 0; round < 4; round++) {
+    await clients[0]!.put("a", new Uint8Array(500_000));
+    for (const client of clients) {
+      await client.takeSnapshot();
+    }
+  }
+  await hosts.start("n3");
+  const event = await until(
+    "an installed snapshot",
+    () => hosts.site.events.find(({ kind }) => kind === "snapshot_installed"),
+  );
+  assertMatch(describeReport(reportOf(event), "n3"), /^installed a snapshot .* up to entry \d+$/);
+});
+
+Deno.test("a node that waits to join reports the problem at each URL once", async () => {
+  const ended = new AbortController();
+  const events: NodeEvent[] = [];
+  let requests = 0;
+  const fetch = () => {
+    if (++requests === 20) ended.abort();
+    return Promise.reject(new Error("Refused"));
+  };
+  const host = hostWithClock({ setTimer: (_, ring) => systemHost.clock.setTimer(0, ring) });
+  const urls = ["http://a.test", "http://b.test"];
+  await assertRejects(() =>
+    joinCluster({
+      host: { ...host, network: { ...host.network, fetch } },
+      run: "1",
+      urls,
+      url: "http://c.test",
+      replaces: null,
+      signal: ended.signal,
+      onEvent: (event) => events.push(event),
+    })
+  );
+  assertEquals(events, urls.map((url) => ({ kind: "joining", url, problem: "Refused" })));
+});
+
+Deno.test("a node that cannot enable authentication tries once in a heartbeat", () => {
+  let attempts = 0;
+  const service = {
+    guard: { hasRootToken: true, auth: { isEnabled: false } },
+    status: () => ({ leaderId: "n1" }),
+    readThen(_read: unknown, _limit: unknown, { reject }: { reject(): void }) {
+      attempts++;
+      reject();
+    },
+  };
+  const version = { outdatedMembers: () => [] };
+  const options = { config: CONFIG, store: { recovered: { entries: [] } } };
+  const tasks = new AuthTasks(service as never, version as never, options as never);
+  for (let nowMs = 0; nowMs < 10 * CONFIG.timing.heartbeatMs; nowMs++) tasks.onTurn(nowMs);
+  assertEquals(attempts, 10);
+});
