@@ -19,7 +19,7 @@ export class UnansweredLookupError extends Error {
   }
 }
 
-/** The most lookups that run at a time. A `fetch` may follow each with a lookup of its own. */
+/** The most lookups that run at a time. Those of the runtime may run beside them. */
 export const LOOKUPS_MAX = 12;
 
 type Waiter = (error: Error | null, addresses: LookupAddress[]) => void;
@@ -31,6 +31,8 @@ interface Lookup {
   readonly address: Address;
   readonly waiters: Map<Waiter, AbortSignal>;
   isRunning: boolean;
+  /** Whether a caller has given up on it. */
+  isOverdue: boolean;
 }
 
 /** Runs one lookup of an address at a time, for all who wait. It keeps no answer. */
@@ -53,27 +55,59 @@ export class SharedLookups {
     signal.throwIfAborted();
     const family = isIP(address.host);
     if (family !== 0) return [{ address: address.host, family }];
-    const key = `${address.host}:${address.port}`;
-    const lookup = this.#lookups.get(key) ?? { address, waiters: new Map(), isRunning: false };
     const { promise, resolve, reject } = Promise.withResolvers<LookupAddress[]>();
-    const waiter: Waiter = (error, addresses) => error ? reject(error) : resolve(addresses);
-    const giveUp = () => reject(new UnansweredLookupError(address.host));
-    signal.addEventListener("abort", giveUp);
-    lookup.waiters.set(waiter, signal);
-    this.#lookups.set(key, lookup);
-    this.#startLookups();
+    using _ = this.#join(address, signal, (error, found) => error ? reject(error) : resolve(found));
+    return await promise;
+  }
+
+  /**
+   * Runs an attempt for which the runtime makes a lookup of its own, beside a shared one that shows how
+   * long this takes. The attempt waits only while DNS is behind. It runs even if the shared lookup fails,
+   * since a proxy may know the name.
+   *
+   * @throws {UnansweredLookupError} if the signal aborts during the shared lookup
+   */
+  async accompany<T>(address: Address, signal: AbortSignal, attempt: () => Promise<T>): Promise<T> {
+    signal.throwIfAborted();
+    if (isIP(address.host) !== 0) return await attempt();
+    if (this.#lookups.get(keyOf(address))?.isOverdue || this.#lookups.size >= LOOKUPS_MAX) {
+      await this.lookUp(address, signal).catch((error) => {
+        if (signal.aborted) throw error;
+      });
+    }
+    const results: (Error | null)[] = [];
+    using _ = this.#join(address, signal, (error) => results.push(error));
     try {
-      return await promise;
-    } finally {
-      signal.removeEventListener("abort", giveUp);
-      lookup.waiters.delete(waiter);
-      if (!lookup.isRunning && lookup.waiters.size === 0) this.#lookups.delete(key);
+      return await attempt();
+    } catch (error) {
+      throw results[0] instanceof UnansweredLookupError ? results[0] : error;
     }
   }
 
   /** Whether the caller that has given this signal still waits for a lookup. */
   isAwaitedBy(signal: AbortSignal): boolean {
     return this.#lookups.values().some(({ waiters }) => [...waiters.values()].includes(signal));
+  }
+
+  #join(address: Address, signal: AbortSignal, waiter: Waiter): Disposable {
+    const key = keyOf(address);
+    const lookup: Lookup = this.#lookups.get(key) ??
+      { address, waiters: new Map(), isRunning: false, isOverdue: false };
+    const giveUp = () => {
+      lookup.isOverdue = true;
+      waiter(new UnansweredLookupError(address.host), []);
+    };
+    signal.addEventListener("abort", giveUp);
+    lookup.waiters.set(waiter, signal);
+    this.#lookups.set(key, lookup);
+    this.#startLookups();
+    return {
+      [Symbol.dispose]: () => {
+        signal.removeEventListener("abort", giveUp);
+        lookup.waiters.delete(waiter);
+        if (!lookup.isRunning && lookup.waiters.size === 0) this.#lookups.delete(key);
+      },
+    };
   }
 
   #startLookups(): void {
@@ -87,6 +121,10 @@ export class SharedLookups {
       });
     }
   }
+}
+
+function keyOf({ host, port }: Address): string {
+  return `${host}:${port}`;
 }
 
 /** The lookups of this process. */

@@ -2,7 +2,7 @@
 
 import type { LookupAddress } from "node:dns";
 import { once } from "node:events";
-import { connect, type LookupFunction, type Socket } from "node:net";
+import { connect, type LookupFunction, type Socket, type TcpNetConnectOpts } from "node:net";
 import { type Address, systemLookups } from "./lookup.ts";
 
 /** Whether a URL asks for TLS. */
@@ -22,17 +22,24 @@ export function addressOf(url: string): Address {
  * @throws {Error} if the lookup or the connection fails
  */
 export async function connectTcp(address: Address, signal: AbortSignal): Promise<Socket> {
-  const found = await systemLookups.lookUp(address, signal);
   // A permission for a name covers only the addresses that Deno looks up while it connects.
-  const mayDialAny = Deno.permissions.querySync({ name: "net" }).state === "granted";
-  const socket = connect({ ...address, ...mayDialAny ? { lookup: answerWith(found) } : {} });
-  socket.on("error", () => {});
+  if (Deno.permissions.querySync({ name: "net" }).state !== "granted") {
+    return await systemLookups.accompany(address, signal, () => open(address, signal));
+  }
+  const found = await systemLookups.lookUp(address, signal);
+  return await open({ ...address, lookup: answerWith(found) }, signal);
+}
+
+async function open(options: TcpNetConnectOpts, signal: AbortSignal): Promise<Socket> {
+  const socket = connect(options).on("error", () => {});
   try {
     await once(socket, "connect", { signal });
     return socket.setNoDelay(true);
   } catch (error) {
     socket.destroy();
-    throw error;
+    if (!(error instanceof AggregateError)) throw error;
+    // The failure of a host with several addresses has no message.
+    throw new Error(error.errors.map(({ message }) => message).join(", "), { cause: error });
   }
 }
 

@@ -16,24 +16,15 @@ export const systemNetwork: Network = {
     };
   },
   async fetch(url, init, certificates) {
-    await waitForDns(url, init.signal ?? new AbortController().signal);
     using way = directWay(url, certificates ?? undefined);
-    const response = await fetch(url, { ...init, ...way });
+    const signal = init.signal ?? new AbortController().signal;
+    const send = () => fetch(url, { ...init, ...way });
+    const response = await systemLookups.accompany(addressOf(url), signal, send);
     // The body must arrive before its client is closed.
     return response.body === null ? response : new Response(await response.bytes(), response);
   },
   dialPeer: (url, certificates, extras = {}) => dialWsWith(url, certificates ?? {}, extras),
 };
-
-/** Keeps the lookups of `fetch` from piling up while DNS is silent: it does not share them. */
-async function waitForDns(url: string, signal: AbortSignal): Promise<void> {
-  try {
-    await systemLookups.lookUp(addressOf(url), signal);
-  } catch (error) {
-    // A proxy may know a name that this machine does not.
-    if (signal.aborted) throw error;
-  }
-}
 
 function openPort({ host, port }: PortAddress): Deno.TcpListener {
   try {

@@ -58,7 +58,7 @@ needs(NETWORK_NAMESPACES).test(
     const running = Number(await runOrThrow("unshare", args, { env: { NO_PROXY: "*" } }));
     assertFault(running > 1, {
       "client/http/lookup_gate.ts": "only Node needs it",
-      "server/host/system_network.ts": "waitForDns can go",
+      "server/host/system_network.ts": "fetch needs no shared lookup beside it",
     });
   },
 );

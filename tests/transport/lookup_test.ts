@@ -20,7 +20,7 @@ function silentDns() {
     attempt.abort();
     await assertRejects(() => found, UnansweredLookupError, host);
   };
-  return { running, lookUp, giveUp };
+  return { lookups, running, lookUp, giveUp };
 }
 
 Deno.test("a dial gets the answer to a lookup that earlier dials have given up", async () => {
@@ -49,6 +49,27 @@ Deno.test("many silent names take a bounded number of threads, and addresses nee
   assertEquals(running.slice(LOOKUPS_MAX).map(({ host }) => host), ["wanted.test"]);
   running.at(-1)!.end();
   assertEquals(await found, FOUND);
+});
+
+Deno.test("an attempt with a lookup of its own waits only for one that is overdue", async () => {
+  const { lookups, running } = silentDns();
+  let attempts = 0;
+  const attempt = ({ signal }: AbortController, end: Promise<unknown>) =>
+    lookups.accompany({ host: "a.test", port: 1 }, signal, () => {
+      attempts++;
+      return end.then(() => signal.throwIfAborted());
+    });
+  await attempt(new AbortController(), Promise.resolve());
+  for (let count = 0; count < 5; count++) {
+    const limit = new AbortController();
+    const aborted = Promise.resolve().then(() => limit.abort());
+    await assertRejects(() => attempt(limit, aborted), UnansweredLookupError);
+  }
+  assertEquals([attempts, running.length], [2, 1]);
+  const proxied = attempt(new AbortController(), Promise.resolve());
+  running[0]!.end(new Error("No such name"));
+  await proxied;
+  assertEquals(attempts, 3);
 });
 
 Deno.test("the permission for a name and a port is enough to dial them", async () => {

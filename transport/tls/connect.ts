@@ -36,7 +36,9 @@ export interface ConnectTlsOptions {
 export async function connectTls(url: string, options: ConnectTlsOptions): Promise<Duplex> {
   const { ca, cert, key, protocol, signal } = options;
   const address = addressOf(url);
-  if (ca === undefined) return await connectByRuntime(address, options);
+  if (ca === undefined) {
+    return await systemLookups.accompany(address, signal, () => connectByRuntime(address, options));
+  }
   await loadSignatures();
   const host = hostOf(url);
   const plain = await connectTcp(address, signal);
@@ -106,8 +108,6 @@ async function connectByRuntime(
   { host: hostname, port }: Address,
   { cert, key, protocol, signal }: ConnectTlsOptions,
 ): Promise<Duplex> {
-  // The runtime does not share its own lookup, which therefore starts only while DNS answers.
-  await systemLookups.lookUp({ host: hostname, port }, signal);
   const options = { hostname, alpnProtocols: [protocol] };
   let connection: Deno.TlsConn;
   if (cert !== undefined && key !== undefined) {
