@@ -18,27 +18,36 @@ export type LookUp = (url: URL) => Promise<boolean>;
 
 /** A host at which a request was aborted. */
 interface Host {
-  /** Whether neither the host nor DNS has answered since. */
+  /** Whether no request has ended by itself since, and DNS has given no address. */
   isDoubted: boolean;
   isLookingUp: boolean;
-  /** Whether a request has passed whose lookup may still be running. */
-  isTaken: boolean;
+  /** The number of lookups that the gate has begun. */
+  lookups: number;
+  /** Whether requests wait for the running lookup. */
+  isClosed: boolean;
   readonly waiters: Set<() => void>;
 }
 
 /** Admits the requests to hosts that have names. */
 export class LookupGate {
   readonly #lookUp: LookUp;
+  readonly #lookupsPerRequest: number;
   readonly #hosts = new Map<string, Host>();
 
-  /** Creates a gate that is open for all hosts. */
-  constructor(lookUp: LookUp) {
+  /**
+   * Creates a gate that is open for all hosts.
+   *
+   * @param lookupsPerRequest A request runs beside one in so many lookups that have no answer.
+   */
+  constructor(lookUp: LookUp, lookupsPerRequest: number) {
+    this.#lookupsPerRequest = lookupsPerRequest;
     this.#lookUp = lookUp;
   }
 
-  /** Whether a new connection to a URL would start one more lookup beside an unanswered one. */
-  isLookingUp(url: string): boolean {
-    return this.#hosts.size > 0 && this.#hosts.get(new URL(url).host)?.isLookingUp === true;
+  /** Whether a new connection to a URL would add to lookups that have no answer. */
+  awaitsDns(url: string): boolean {
+    const host = this.#hosts.get(new URL(url).host);
+    return host !== undefined && host.isDoubted && host.lookups > 0;
   }
 
   /** Returns a `fetch` whose requests pass the gate. */
@@ -60,23 +69,30 @@ export class LookupGate {
 
   async #pass(url: URL, signal: AbortSignal, send: () => Promise<Response>): Promise<Response> {
     let host = this.#hosts.get(url.host);
-    while (host?.isDoubted && host.isTaken) {
+    while (host?.isDoubted && !this.#maybeAdmit(url, host)) {
       await nextChange(host, signal);
       if (signal.aborted) throw new UnansweredLookupError(url.hostname, { mayBeSent: false });
       host = this.#hosts.get(url.host);
     }
     if (!host?.isDoubted) return await send();
-    host.isTaken = true;
-    if (!host.isLookingUp) void this.#probe(url, host);
     try {
       const response = await send();
       this.#open(url, host, { hasAnswer: true });
       return response;
     } catch (error) {
-      if (!signal.aborted) this.#open(url, host, { hasAnswer: false });
+      if (!signal.aborted) this.#open(url, host, { hasAnswer: true });
       else if (host.isLookingUp) throw new UnansweredLookupError(url.hostname, { mayBeSent: true });
       throw error;
     }
+  }
+
+  /** Has a lookup run, and returns whether a request may run beside it. */
+  #maybeAdmit(url: URL, host: Host): boolean {
+    if (host.isClosed) return false;
+    host.isClosed = true;
+    if (host.isLookingUp) return true;
+    void this.#probe(url, host);
+    return host.lookups++ % this.#lookupsPerRequest === 0;
   }
 
   async #probe(url: URL, host: Host): Promise<void> {
@@ -89,7 +105,7 @@ export class LookupGate {
 
   /** Lets the next request pass, and all of them after an answer. */
   #open(url: URL, host: Host, { hasAnswer }: { readonly hasAnswer: boolean }): void {
-    host.isTaken = false;
+    host.isClosed = false;
     if (hasAnswer) host.isDoubted = false;
     const isSettled = !host.isDoubted && !host.isLookingUp;
     if (isSettled && this.#hosts.get(url.host) === host) this.#hosts.delete(url.host);
@@ -99,7 +115,7 @@ export class LookupGate {
   #doubt(url: URL): void {
     if (NEEDS_NO_DNS.test(url.hostname)) return;
     const host = this.#hosts.get(url.host) ??
-      { isDoubted: true, isLookingUp: false, isTaken: false, waiters: new Set() };
+      { isDoubted: true, isLookingUp: false, lookups: 0, isClosed: false, waiters: new Set() };
     host.isDoubted = true;
     this.#hosts.set(url.host, host);
   }
@@ -128,13 +144,18 @@ interface Runtime {
   };
 }
 
-/** The gate of all clients in this process, since they share its threads. */
-export const lookupGate: LookupGate = new LookupGate(({ hostname, port, protocol }) =>
-  new Promise((resolve) => {
+function lookUp({ hostname, port, protocol }: URL): Promise<boolean> {
+  return new Promise((resolve) => {
     if (!isDenoOrNode()) return resolve(true);
     const dns = (globalThis as unknown as Runtime).process.getBuiltinModule("node:dns");
     // With the port, Deno asks for no wider permission than the request needs.
     const options = { port: Number(port || (protocol === "https:" ? 443 : 80)) };
     dns.lookup(hostname, options, (error) => resolve(error === null));
-  })
-);
+  });
+}
+
+/**
+ * The gate of all clients in this process, since they share its threads. Node runs only two lookups at a
+ * time, and uses no proxy by default. There the gate mostly leaves the second to other hosts.
+ */
+export const lookupGate: LookupGate = new LookupGate(lookUp, "Deno" in globalThis ? 1 : 8);

@@ -106,7 +106,7 @@ export class SocketPool {
     if (pooled.socket?.isEnded === true) pooled.socket = null;
     if (pooled.socket === null) {
       if (this.#isClosed || timers.nowMs() < pooled.backoffUntilMs) return null;
-      if (lookupGate.isLookingUp(endpoint)) return null;
+      if (lookupGate.awaitsDns(endpoint)) return null;
       pooled.socket = new Socket(endpoint, this.#context);
       pooled.isResting = false;
       this.#closeWhenIdle(pooled);

@@ -5,12 +5,15 @@ import { FakeCluster } from "./fake_cluster.ts";
 import { VirtualTime } from "./virtual_time.ts";
 
 /** Returns a client of one silent node, with lookups that end when the test says so. */
-function behindSilentDns(url?: string) {
+function behindSilentDns({ url = "http://n1.test", lookupsPerRequest = 1 } = {}) {
   const cluster = new FakeCluster(1);
-  if (url !== undefined) cluster.nodes[0]!.url = url;
+  cluster.nodes[0]!.url = url;
   const time = new VirtualTime();
   const lookups: ((hasAnswer: boolean) => void)[] = [];
-  const gate = new LookupGate(() => new Promise((resolve) => lookups.push(resolve)));
+  const gate = new LookupGate(
+    () => new Promise((resolve) => lookups.push(resolve)),
+    lookupsPerRequest,
+  );
   const fetch = gate.guard(cluster.fetch);
   const endpoints = cluster.urls;
   const kv = connect({ endpoints, fetch, fetchOnce: fetch, timers: time, discover: false });
@@ -26,6 +29,15 @@ Deno.test("one request goes out for each unanswered lookup, and the error names 
   lookups[0]!(false);
   await fails("DNS");
   assertEquals([cluster.arrivals.length, lookups.length], [3, 2]);
+});
+
+Deno.test("where threads are few, most lookups have no request beside them", async () => {
+  const { cluster, lookups, fails } = behindSilentDns({ lookupsPerRequest: 3 });
+  for (const sent of [2, 2, 2, 3]) {
+    await fails("DNS");
+    assertEquals(cluster.arrivals.length, sent);
+    lookups.pop()!(false);
+  }
 });
 
 Deno.test("the requests that wait go on as soon as DNS answers", async () => {
@@ -59,7 +71,7 @@ Deno.test("a write that has passed the gate is unknown, and one that has not is 
 
 Deno.test("the gate looks up no address", async () => {
   for (const url of ["http://127.0.0.9:1", "http://[::1]:1"]) {
-    const { lookups, fails } = behindSilentDns(url);
+    const { lookups, fails } = behindSilentDns({ url });
     await fails("no response");
     assertEquals(lookups, []);
   }
