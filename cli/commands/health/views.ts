@@ -78,7 +78,7 @@ export function findingsIn(view: View, all: readonly View[]): readonly Finding[]
 /** Returns each finding of several nodes once. */
 export function mergeFindings(findings: readonly Finding[]): readonly Finding[] {
   // Each node reports on all members, and their figures differ a little.
-  const subjectOf = ({ problem }: Finding) => problem.replaceAll(/ \d+ /g, " ");
+  const subjectOf = ({ problem }: Finding) => problem.replaceAll(/ [\d.]+ /g, " ");
   const groups = Map.groupBy(findings, subjectOf).values();
   return criticalFirst(Array.from(groups, (same) => same.reduce(betterDated)));
 }
