@@ -34,9 +34,11 @@ await runner.run([
   ...testJobs(pathsForThisDeno(), selection),
   ...selection.system ? jobsOfLastReleases() : [],
 ]);
-// The endurance test needs idle cores.
+// These tests need idle cores.
 if (has("test:endurance")) {
-  await runner.run([{ name: "endurance", args: SUBTASKS.stress.endurance[1].split(" ") }]);
+  for (const name of ["endurance", "lasting"] as const) {
+    await runner.run([{ name, args: SUBTASKS.stress[name][1].split(" ") }]);
+  }
 }
 Deno.exitCode = runner.finish();
 

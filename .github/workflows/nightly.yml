@@ -1,4 +1,5 @@
-# Looks for failures that no change causes: with new seeds, mutants, a newer Deno and the real @std.
+# Looks for failures that no change causes: with new seeds, mutants, lasting states, a newer Deno
+# and the real @std.
 name: Nightly
 
 on:
@@ -37,6 +38,16 @@ jobs:
       - uses: denoland/setup-deno@v2
         with: { deno-version: "${{ env.DENO_VERSION }}" }
       - run: deno task stress mutants --tenth today
+
+  lasting:
+    runs-on: ubuntu-latest
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v5
+        with: { persist-credentials: false }
+      - uses: denoland/setup-deno@v2
+        with: { deno-version: "${{ env.DENO_VERSION }}" }
+      - run: sudo env "PATH=$PATH" deno task stress lasting --repetitions 300
 
   newest-deno:
     runs-on: ubuntu-latest

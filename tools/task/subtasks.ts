@@ -32,6 +32,10 @@ export const SUBTASKS = {
   },
   stress: {
     endurance: ["Use every interface at once under faults", "run -A tests/endurance/stress.ts"],
+    lasting: [
+      "Count resources while faults last: --repetitions 300 --only down,frozen",
+      "test -P --env-file=tests/system.env tests/lasting/stress.ts --",
+    ],
     kill: ["Kill nodes while clients write", "run -A tests/process/stress_kill.ts"],
     locks: ["Kill lock holders, leaders and clusters", "run -A tests/process/stress_locks.ts"],
     kubernetes: [

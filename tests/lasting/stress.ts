@@ -1,0 +1,37 @@
+// Checks that a state that lasts costs a constant: `deno task stress lasting`.
+
+import { parseArgs } from "@std/cli/parse-args";
+import { runOrThrow } from "../../tools/harness/run.ts";
+import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { parseInteger } from "../../tools/whole_number.ts";
+import { prepareInstallation } from "../deploy/installation.ts";
+import { NETWORK_NAMESPACES, runScenario } from "../deploy/namespaces.ts";
+import { needs } from "../support/needs.ts";
+import type { Plan } from "./scenario.ts";
+import { STATES } from "./states.ts";
+
+const flags = parseArgs(Deno.args, {
+  string: ["repetitions", "only"],
+  unknown(flag) {
+    throw new RangeError(`Cannot take ${flag}: Expected --repetitions N or --only STATE,STATE`);
+  },
+});
+const repetitions = parseInteger("repetitions", { text: flags.repetitions, base: 6 });
+const all = Object.keys(STATES);
+const chosen = flags.only?.split(",") ?? all;
+if (!chosen.every((name) => all.includes(name))) {
+  throw new RangeError(`Cannot use --only: Expected some of ${all}`);
+}
+
+needs(NETWORK_NAMESPACES, "node").test("a state that lasts costs a constant", async () => {
+  using directory = new TemporaryDirectory();
+  const scripts = directory.path;
+  for (const name of ["gauge", "resident"]) {
+    const entry = import.meta.resolve(`./${name}.ts`);
+    await runOrThrow(Deno.execPath(), ["bundle", "-o", `${scripts}/${name}.mjs`, entry]);
+  }
+  const states = all.filter((name) => chosen.includes(name));
+  const installation = await prepareInstallation(directory.path);
+  const plan: Plan = { ...installation, scripts, states, repetitions };
+  await runScenario(new URL("./scenario.ts", import.meta.url), plan);
+});
