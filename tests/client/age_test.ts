@@ -106,7 +106,8 @@ Deno.test("a watch that is compacted again and again pauses between its lists", 
 });
 
 Deno.test("retries, and calls that give up, leave nothing in the heap while an outage lasts", async () => {
-  const args = ["run", "--quiet", HEAP_MEASURING_FLAGS, import.meta.resolve("./outage_program.ts")];
+  const program = new URL("./outage_program.ts", import.meta.url).href;
+  const args = ["run", "--quiet", HEAP_MEASURING_FLAGS, program];
   const kept: Record<string, number> = JSON.parse(await runOrThrow(Deno.execPath(), args));
   assertEquals(Object.keys(kept).length, 3);
   for (const [name, bytes] of Object.entries(kept)) assertLess(bytes, 25, `${name}: ${bytes}`);

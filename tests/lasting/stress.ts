@@ -10,6 +10,11 @@ import { needs } from "../support/needs.ts";
 import type { Plan } from "./scenario.ts";
 import { STATES } from "./states.ts";
 
+const SCRIPTS = {
+  gauge: new URL("./gauge.ts", import.meta.url).href,
+  resident: new URL("./resident.ts", import.meta.url).href,
+};
+
 const flags = parseArgs(Deno.args, {
   string: ["repetitions", "only"],
   unknown(flag) {
@@ -26,8 +31,7 @@ if (!chosen.every((name) => all.includes(name))) {
 needs(NETWORK_NAMESPACES, "node").test("a state that lasts costs a constant", async () => {
   using directory = new TemporaryDirectory();
   const scripts = directory.path;
-  for (const name of ["gauge", "resident"]) {
-    const entry = import.meta.resolve(`./${name}.ts`);
+  for (const [name, entry] of Object.entries(SCRIPTS)) {
     await runOrThrow(Deno.execPath(), ["bundle", "-o", `${scripts}/${name}.mjs`, entry]);
   }
   const states = all.filter((name) => chosen.includes(name));

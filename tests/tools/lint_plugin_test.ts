@@ -33,12 +33,12 @@ Deno.test("layering forbids every other import", () => {
     [
       "client/a.ts",
       "@raftkv/core",
-      'client may import core/api, core/identity, not "@raftkv/core"',
+      'client may import core/api, core/identity, core/session-use, not "@raftkv/core"',
     ],
     [
       "client/a.ts",
       "@raftkv/core/apis",
-      'client may import core/api, core/identity, not "@raftkv/core/apis"',
+      'client may import core/api, core/identity, core/session-use, not "@raftkv/core/apis"',
     ],
     [
       "client/a.ts",
