@@ -19,6 +19,16 @@ export interface Difference {
 export const DIFFERENCES: readonly Difference[] = [
   {
     kind: "detail that no program can rely on",
+    reason: "That a node serves no metric beyond those of the old manual. Today's copy has the " +
+      "other steps, and tests/compat/metrics_test.ts checks that none of the old metrics is gone.",
+    tests: {
+      "13c6f511:tests/server/monitor/cluster_test.ts": [
+        "a cluster shows its state in metrics, probes and logs",
+      ],
+    },
+  },
+  {
+    kind: "detail that no program can rely on",
     reason: "That a new node has all its files once it has answered a write. After a slow sync " +
       "it renames one later, at 13c6f511 too, and the test cannot delete the directory. " +
       "Today's copies add only a wait for that file.",
