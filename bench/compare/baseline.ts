@@ -4,7 +4,7 @@ import { CHECKOUT } from "../../tools/harness/checkout.ts";
 import { run, runOrThrow } from "../../tools/harness/run.ts";
 
 /** The commit of the last release. */
-export const LAST_RELEASE = "13c6f511";
+export const LAST_RELEASE = "afd0609d";
 
 /** Whether the Git history has a commit. An archive or a shallow clone may not. */
 export async function hasCommit(commit: string): Promise<boolean> {

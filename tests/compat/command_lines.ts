@@ -112,9 +112,12 @@ const ASKED_FOURTH: readonly Asked[] = [
   ["health --fail-on critical --json"],
 ];
 
+/** The flag that the fifth release added. */
+const ASKED_FIFTH: readonly Asked[] = [["health --compare --json"]];
+
 /** Returns all runs that a release knows, in their order; `NODE` stands for the URL of the node. */
 export function commandLinesFor(commit: string): readonly CommandLine[] {
-  const added = [ASKED, ASKED_SECOND, ASKED_THIRD, ASKED_FOURTH];
+  const added = [ASKED, ASKED_SECOND, ASKED_THIRD, ASKED_FOURTH, ASKED_FIFTH];
   return knownTo(commit, added).map(([line, rest = {}]) => ({
     args: line.split(" ").map((word) => word.replace("\t", " ")),
     ...rest,

@@ -25,6 +25,7 @@ export const GOLDEN_SETS: readonly string[] = [
   "v8/cluster",
   "v9/cluster",
   "v10/cluster",
+  "v10/afd0609d",
 ];
 
 /**

@@ -245,9 +245,12 @@ const ASKED_FOURTH: readonly Asked[] = [
   ["GET /v1/sizes?prefix=shop/a/&revision=1000"],
 ];
 
+/** The route that the fifth release added. */
+const ASKED_FIFTH: readonly Asked[] = [["GET /cluster/comparison?timeout=60s"]];
+
 /** Returns all requests that a release knows, in their order. */
 export function questionsFor(commit: string): readonly Question[] {
-  const added = [ASKED, ASKED_SECOND, ASKED_THIRD, ASKED_FOURTH];
+  const added = [ASKED, ASKED_SECOND, ASKED_THIRD, ASKED_FOURTH, ASKED_FIFTH];
   return knownTo(commit, added).map(([line, rest = {}]) => {
     const [method = "", path = ""] = line.split(" ");
     return { method, path, ...rest };

@@ -16,12 +16,16 @@ export const THIRD_RELEASE = "12989dbe";
 /** The release that added the ids of proposals and stores, and the versions of a program's machine. */
 export const FOURTH_RELEASE = "13c6f511";
 
+/** The release that added the history of the log, and the comparison of contents. */
+export const FIFTH_RELEASE = "afd0609d";
+
 /** The newest cluster version that each release knows, oldest release first. */
 const CLUSTER_VERSIONS: ReadonlyMap<string, number> = new Map([
   [FIRST_RELEASE, 2],
   [SECOND_RELEASE, 2],
   [THIRD_RELEASE, 4],
   [FOURTH_RELEASE, 7],
+  [FIFTH_RELEASE, 10],
 ]);
 
 /** All earlier releases, oldest first. */

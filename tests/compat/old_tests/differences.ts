@@ -45,10 +45,6 @@ export const DIFFERENCES: readonly Difference[] = [
       "That close() ends within one turn of the event loop. The program handles its rejections " +
       "only afterwards, and fails at 13c6f511 too if the nodes die after it has joined a lock's queue.",
     tests: {
-      "12989dbe:tests/client/dying_cluster_test.ts": [
-        "a program in Deno outlives its cluster, and ends when its client is closed",
-        "a program in Node outlives its cluster, and ends when its client is closed",
-      ],
       "13c6f511:tests/client/dying_cluster_test.ts": [
         "a program in Deno outlives its cluster, and ends when its client is closed",
         "a program in Node outlives its cluster, and ends when its client is closed",
@@ -59,9 +55,6 @@ export const DIFFERENCES: readonly Difference[] = [
     kind: "corrected wrong result",
     reason: "A member with data exited because the member list of another store lacked it.",
     tests: {
-      "12989dbe:tests/server/membership/lost_volumes_test.ts": [
-        "neither a node without the secret nor a removed member stops a store",
-      ],
       "13c6f511:tests/server/membership/lost_volumes_test.ts": [
         "neither a node without the secret nor a removed member stops a store",
       ],
@@ -84,125 +77,25 @@ export const DIFFERENCES: readonly Difference[] = [
     },
   },
   {
-    kind: "corrected wrong result",
-    reason: "A custom fetch may send a write twice. The client reported not_applied for a write " +
-      "that was stored, and could apply one twice after its session had expired.",
-    tests: {
-      "12989dbe:tests/client/endpoints_test.ts": [
-        "a node of another cluster that comes late, in place of one that died, gets nothing",
-        "a cluster that was restored under the same addresses is used again",
-      ],
-      "12989dbe:tests/client/failover_test.ts": [
-        "a session that expired before the first attempt is replaced",
-        "the deadline holds, whatever the nodes do, and says what may have happened",
-        "no leader until the deadline is certain; a lost leadership is not",
-      ],
-      "12989dbe:tests/client/kv_client_test.ts": [
-        "an answer of another shape is refused, with the write's outcome unknown",
-      ],
-    },
-  },
-  {
-    kind: "corrected wrong result",
-    reason: "The client reported different_clusters once more after the endpoints agreed.",
-    tests: {
-      "12989dbe:tests/client/endpoints_test.ts": [
-        "endpoints of two clusters are refused before anything is written",
-      ],
-    },
-  },
-  {
-    kind: "corrected wrong result",
-    reason: "withLock reported success for work that close() had cut short.",
-    tests: {
-      "12989dbe:tests/client/intent_test.ts": [
-        "close leaves a lock to expire while its callback runs",
-      ],
-    },
-  },
-  {
-    kind: "corrected wrong result",
-    reason: "raftkv health printed ok for a store that refuses writes. The exit code is the same.",
-    tests: {
-      "12989dbe:tests/cli/health_test.ts": ["health warns for as long as the memory quota is full"],
-    },
-  },
-  {
-    kind: "corrected wrong result",
-    reason: "Empty nodes founded a second store beside a listed member with the data of " +
-      "another cluster, and that member had to end.",
-    tests: {
-      "12989dbe:tests/core/replica/second_store_guard_test.ts": [
-        "an empty node gets no message until all members have answered or failed to",
-      ],
-      "12989dbe:tests/server/membership/listed_cluster_test.ts": [
-        "a node with data of another cluster than its list says which, and keeps the data",
-        "a node with data of another cluster ends also if those of its list start after it",
-      ],
-    },
-  },
-  {
-    kind: "corrected wrong result",
-    reason: "The leader refused for good the index of the membership that a node had from a " +
-      "snapshot. It appends the configuration again, so that all nodes name the same index.",
-    tests: {
-      "12989dbe:tests/core/raft/membership_change_test.ts": [
-        "there is one change at a time, and only of the configuration that the caller names",
-      ],
-    },
-  },
-  {
     kind: "detail that no program can rely on",
     reason:
-      "Whether a request fails when it meets a change of leader or a broken link. A node or " +
-      "the client holds it back or sends it again where that is safe, and it takes effect once.",
+      "That a node has no further setting, and its first message on a socket no further field.",
     tests: {
-      "12989dbe:tests/client/failover_test.ts": [
-        "an administrative request keeps waiting for a leader that was replaced",
+      "13c6f511:tests/server/config/config_test.ts": [
+        "a node that is told nothing is a store of one, for this machine alone",
+        "flags go before the environment, the environment before the file, for each setting",
       ],
-      "12989dbe:tests/core/raft/scenarios_test.ts": [
-        "the scenario answer_lost.txt plays as written",
-        "the scenario change_in_a_minority.txt plays as written",
-        "the scenario read_across_leader_change.txt plays as written",
-        "the scenario requests_end.txt plays as written",
-        "the scenario single_server_bug.txt plays as written",
-        "the scenario snapshot_and_configuration.txt plays as written",
-      ],
-      "12989dbe:tests/core/replica/admin_requests_test.ts": [
-        "the outcome of an administrative request is unknown if the connection to the leader closes",
-        "a change whose entry was replaced by another leader's is lost",
-      ],
-      "12989dbe:tests/core/replica/copies_test.ts": [
-        "a copy does not wait for an entry of an earlier term",
-      ],
-      "12989dbe:tests/core/replica/proposals_test.ts": [
-        "a command whose entry was overwritten is lost, for certain",
-        "a command whose index the same leader uses again in a later term is unknown",
-        "a broken link leaves what was forwarded unknown, and a late answer is ignored",
-        "what a silent former leader got is unknown after five heartbeats, if there is a new leader",
+      "13c6f511:tests/server/websocket/websocket_document_test.ts": [
+        "what the document says the node answers is what it answers",
       ],
     },
   },
   {
-    kind: "detail that no program can rely on",
-    reason: "The words of a message for people.",
+    kind: "corrected wrong result",
+    reason: "An event stream named no charset, so some clients read it as Latin-1.",
     tests: {
-      "12989dbe:tests/cli/commands_test.ts": [
-        "a terminal sees the import's progress on standard error",
-      ],
-      "12989dbe:tests/core/kv/codec_test.ts": ["a commit that names a key twice is refused"],
-      "12989dbe:tests/server/embed/raftkv_test.ts": [
-        "options that make no sense are refused by their names",
-      ],
-    },
-  },
-  {
-    kind: "detail that no program can rely on",
-    reason:
-      "The dialogue with a person: on a terminal, an import asks before it drops the history.",
-    tests: {
-      "12989dbe:tests/cli/import_etcd_test.ts": [
-        "an import copies keys, leases and the order of locks, above the source's revision",
+      "13c6f511:tests/server/http/watch_test.ts": [
+        "as server-sent events, each message carries the id from which a browser goes on",
       ],
     },
   },
@@ -210,8 +103,8 @@ export const DIFFERENCES: readonly Difference[] = [
     kind: "detail that no program can rely on",
     reason: "The size of the client's code, which grows with its features.",
     tests: {
-      "12989dbe:tests/client/package_test.ts": ["the client is under 90 KB when minified"],
       "13c6f511:tests/client/package_test.ts": ["the client is under 97 KB when minified"],
+      "afd0609d:tests/client/package_test.ts": ["the client is under 103 KB when minified"],
     },
   },
   {
@@ -219,65 +112,8 @@ export const DIFFERENCES: readonly Difference[] = [
     reason:
       "That a table of all peer messages is complete: a new version of the protocol adds some.",
     typeErrors: {
-      "12989dbe:tests/core/codec/random_message.ts": ["192:14"],
       "13c6f511:tests/core/codec/message_bytes_test.ts": ["15:7"],
       "13c6f511:tests/core/codec/random_message.ts": ["188:14"],
-    },
-  },
-  {
-    kind: "detail that no program can rely on",
-    reason: "The run that a seed gives, which is the same only for the same code. These tests " +
-      "need a coincidence of their seeds.",
-    tests: {
-      "12989dbe:tests/sim/disk_in_proportion_test.ts": [
-        "on a disk with room for four times what is stored and some log, writes go on within seconds, without an operator",
-      ],
-      "12989dbe:tests/sim/repair_test.ts": [
-        "a node whose log begins behind the leader's newest snapshot has another one, though nothing is written",
-      ],
-    },
-  },
-  {
-    kind: "detail that no program can rely on",
-    reason:
-      "The faults that the simulator draws. Volumes are lost in the simulator of whole nodes.",
-    tests: {
-      "12989dbe:tests/sim/lost_volumes_test.ts": [
-        "minorities and majorities that lose their volumes end, and so does a second store",
-        "a minority heals as often as it loses its volumes, and a majority waits",
-      ],
-    },
-  },
-  {
-    kind: "detail that no program can rely on",
-    reason: "That a response has no further fields. These tests match the text of its JSON.",
-    tests: {
-      "12989dbe:tests/process/members_test.ts": [
-        "the documented lines change the members and the leader",
-      ],
-      "12989dbe:tests/process/newcomer_test.ts": [
-        "every line for curl works, whichever node it asks",
-      ],
-    },
-  },
-  {
-    kind: "detail that no program can rely on",
-    reason: "That a method is not implemented: etcdctl snapshot save succeeds.",
-    tests: {
-      "12989dbe:tests/server/etcd/programs/etcdctl_test.ts": [
-        "etcdctl signs in with a token, and learns what to use instead",
-      ],
-    },
-  },
-  {
-    kind: "corrected wrong result",
-    reason: "A watch of a negative revision was accepted. A node refuses it, as etcd does from " +
-      "3.5.24 on, and reports a version of etcd that has this correction.",
-    tests: {
-      "12989dbe:tests/server/etcd/differential/cases_test.ts": [
-        "limits and streams over gRPC are those of etcd",
-        "limits and streams over the gateway are those of etcd",
-      ],
     },
   },
 ];

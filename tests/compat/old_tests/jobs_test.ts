@@ -18,7 +18,7 @@ test("the rule selects as many files as when the release was recorded", () => {
   const counts = unpackLastReleases(directory.path).map((
     { commit, tests },
   ) => [commit, tests.length]);
-  assertEquals(counts, [["12989dbe", 159], ["13c6f511", 181]]);
+  assertEquals(counts, [["13c6f511", 219], ["afd0609d", 226]]);
 });
 
 test("old tests judge the product that they are given", async (t) => {

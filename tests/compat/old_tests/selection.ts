@@ -1,4 +1,5 @@
-// Selects the tests of a release that use only the command line, the network or public exports.
+// Selects the tests of a release that use only the command line, the network or public exports, and those
+// of the wire and the settings.
 // The selection reads nothing but the files of releases, so no change to today's code can shrink it.
 
 import { dirname } from "node:path/posix";
@@ -18,6 +19,48 @@ const PROGRAM = "cli/main.ts";
  */
 const LOG_PARSER = "cli/commands/cluster/node_report.ts";
 
+/**
+ * The helpers that put a fake service, disk or clock behind the node's real API. They count as entry
+ * points too, since only today's copies fit today's private interfaces.
+ */
+const FAKES: ReadonlySet<string> = new Set([
+  "tests/server/app_under_test.ts",
+  "tests/server/backups/backup_site.ts",
+  "tests/server/fake_service.ts",
+  "tests/server/listener/http1_parsed.ts",
+  "tests/server/response_schema.ts",
+  "tests/server/ws_client.ts",
+  "tests/support/host.ts",
+]);
+
+/** The tests of what a node sends and accepts on the wire, and of its settings. */
+const WIRE_TEST = /^tests\/server\/(?:backups|config|http|listener|operations|websocket)\//;
+
+/**
+ * The private modules by which those tests start a listener, or learn its routes, limits and settings.
+ * They get today's, unless the module is borrowed.
+ */
+const WIRE_SETUP: ReadonlySet<string> = new Set([
+  "server/backups/schedule.ts",
+  "server/config/config.ts",
+  "server/config/config_sources.ts",
+  "server/config/origins.ts",
+  "server/config/timing.ts",
+  "server/deno.json",
+  "server/host/host.ts",
+  "server/host/system_host.ts",
+  "server/http/adapter.ts",
+  "server/http/app.ts",
+  "server/listener/http1/parser.ts",
+  "server/listener/listener.ts",
+  "server/listener/message.ts",
+  "server/listener/options.ts",
+  "server/listener/websocket_upgrade.ts",
+  "server/openapi/document.ts",
+  "server/operations/routes.ts",
+  "server/websocket/limits.ts",
+]);
+
 /** A test file of a release. */
 export interface OldTest {
   readonly path: string;
@@ -26,8 +69,13 @@ export interface OldTest {
 }
 
 /** Whether a file uses the product, and is no part of it. `tools/links/` has the product's `@std`. */
-export function isTestCode(path: string): boolean {
+function isTestCode(path: string): boolean {
   return /^(?:bench|examples|tests|tools(?!\/links\/))\//.test(path);
+}
+
+/** Whether an old test gets its release's copy of a file. Some tests run the commands of documents. */
+export function comesFromRelease(path: string): boolean {
+  return (isTestCode(path) && !FAKES.has(path)) || path.endsWith(".md");
 }
 
 /**
@@ -41,16 +89,22 @@ export function borrowedModulesOf(tree: Tree): string[] {
     .filter((path) => path.endsWith(".ts") && !isTestCode(path) && !entryPoints.has(path));
 }
 
-/** Returns the tests that import public entry points, and no private module except `borrowed`. */
+/** Returns the tests that import entry points, and no other private module than those of `borrowed`. */
 export function selectTests(tree: Tree, borrowed: ReadonlySet<string>): OldTest[] {
-  const entryPoints = publicEntryPointsOf(tree);
-  const graph: Graph = new Map([...graphOf(tree)].filter(([path]) => isTestCode(path)));
+  const ofAll = publicEntryPointsOf(tree).union(FAKES);
+  const ofWire = ofAll.union(WIRE_SETUP);
+  const graph: Graph = new Map(
+    [...graphOf(tree)].filter(([path]) => isTestCode(path) && !FAKES.has(path)),
+  );
   return [...graph.keys()].filter((path) => PRODUCT_TEST.test(path)).sort().flatMap((path) => {
+    const entryPoints = WIRE_TEST.test(path) ? ofWire : ofAll;
     const reached = reachable(graph, [path]);
     const modules = [...reached.difference(entryPoints)];
-    const isPublic = modules.every((each) => isTestCode(each) || borrowed.has(each));
+    const isPublic = modules.every((each) => comesFromRelease(each) || borrowed.has(each));
     // Without the program, a test that imports a borrowed module is the unit test of that module.
-    const usesProduct = graph.get(path)!.some((each) => borrowed.has(each))
+    const usesProduct = graph.get(path)!.some((each) =>
+        borrowed.has(each) && !entryPoints.has(each)
+      )
       ? reached.has(PROGRAM)
       : !reached.isDisjointFrom(entryPoints);
     return isPublic && usesProduct ? { path, sources: [...modules, ...dataOf(tree, path)] } : [];

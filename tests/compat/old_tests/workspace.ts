@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { exportsOf } from "../../../tools/tidy/packages.ts";
 import { readTree, type Tree } from "../../../tools/tidy/tree.ts";
-import { isTestCode } from "./selection.ts";
+import { comesFromRelease } from "./selection.ts";
 
 /** The folder with the release's own product, which only borrowed modules lead to. */
 const BORROWED = ".borrowed";
@@ -53,11 +53,6 @@ export function writeWorkspace(directory: string, parts: WorkspaceParts): void {
     }
   }
   Deno.writeTextFileSync(join(directory, "deno.json"), JSON.stringify(configOf(parts)));
-}
-
-/** Whether the workspace has the release's copy of a file. Some tests run the commands of documents. */
-function comesFromRelease(path: string): boolean {
-  return isTestCode(path) || path.endsWith(".md");
 }
 
 /** Returns the product's configuration, in which old code keeps its npm packages and borrowed modules. */

@@ -36,6 +36,9 @@ const RELEASED: readonly Readonly<Record<string, string>>[] = [
   {},
   { command: "set_store_id" },
   {},
+  {},
+  {},
+  {},
 ];
 
 Deno.test("a released version has the kinds of commands and parts that it had, and no others", () => {
