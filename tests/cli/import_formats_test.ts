@@ -341,6 +341,17 @@ Deno.test("properties are known by the name of the file, and in a pipe they get 
   assertStringIncludes((await run("-")).stderr, "--format properties");
 });
 
+Deno.test("properties get a note for a backslash that may not be meant as an escape", async () => {
+  const args = ["import", "-", "--dry-run", "--format", "properties"];
+  const noteOf = async (line: string) => (await raftkv(args, { stdin: `a=1\n${line}` })).stderr;
+  for (const line of [String.raw`b=C:\temp\new`, String.raw`b=\d+\.`, String.raw`b="\\\x"`]) {
+    assertStringIncludes(await noteOf(line), "backslash in line 2");
+  }
+  for (const line of [String.raw`b=C\:\\temp`, String.raw`b=\u00e9\=`, "b=1,\\\n  2", "# \\t"]) {
+    assertEquals(await noteOf(line), "", line);
+  }
+});
+
 Deno.test("properties in quotes get a note, since a .env file would lose them", async () => {
   const args = ["import", "-", "--dry-run", "--format", "properties"];
   assertStringIncludes((await raftkv(args, { stdin: 'a=1\nb="2"' })).stderr, "quotes in line 2");

@@ -37,10 +37,19 @@ export function readProperties(text: string): Pairs {
     return { key, value: textValue(value), line };
   });
   const quoted = properties.find(({ value }) => /^(?:"[^"]*"|'[^']*')$/.test(value));
-  if (quoted === undefined) return { pairs };
-  const warning = `the quotes in line ${quoted.startingLineNumber} belong to the value, as in ` +
-    "Java; --format env removes them";
-  return { pairs, warning };
+  const escaped = properties.find(({ escapedValue }) => hasSurprisingEscape(escapedValue));
+  const warnings = [
+    quoted && `the quotes in line ${quoted.startingLineNumber} belong to the value, as in ` +
+      "Java; --format env removes them",
+    escaped && `a backslash in line ${escaped.startingLineNumber} begins an escape, as in Java; ` +
+      "write \\\\ for a backslash, or pass --format env",
+  ];
+  return { pairs, warning: warnings.filter(Boolean).join(". Also, ") || undefined };
+}
+
+/** Whether a backslash vanishes before a letter or a digit, as in a path or a regular expression. */
+function hasSurprisingEscape(text: string): boolean {
+  return /\\(?!u[\da-fA-F]{4})[^\s:=#!]/.test(text.replaceAll("\\\\", "__"));
 }
 
 function parse(text: string): Properties {
