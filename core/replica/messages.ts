@@ -41,6 +41,7 @@ export type Input =
   | {
     readonly kind: "propose";
     readonly requestId: RequestId;
+    /** The host hands it over, like the bytes of a message: it becomes a part of the log. */
     readonly payload: Uint8Array;
     readonly deadlineMs: number;
     /** Whether the reply should contain timings. */

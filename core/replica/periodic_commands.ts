@@ -56,6 +56,7 @@ export class PeriodicCommands {
     const time = { term, timeMs: wallMs, isShortOfRoom, random: this.#random, ...members?.() };
     const payload = this.#machine.maintenance?.(time) ?? null;
     this.#hadWork = payload !== null;
-    if (payload !== null) proposals.addOwn(payload);
+    // The log keeps the array, and the machine may reuse its own.
+    if (payload !== null) proposals.addOwn(new Uint8Array(payload));
   }
 }

@@ -3,7 +3,7 @@
 
 import { mayHavePrivateMembers } from "./private_members.ts";
 
-/** Returns a deep copy. An object whose content only its class can read is not copied. */
+/** Returns a deep copy. It shares constants, and objects whose content only their class can read. */
 export function copyWithClasses<Value>(root: Value): Value {
   const copies = new Map<object, object>();
   const copyOf = (value: unknown): unknown => {
@@ -36,5 +36,15 @@ function emptyLike(value: object): object | null {
   if (value instanceof Map) return new Map();
   if (value instanceof Set) return new Set();
   if (value instanceof Date) return new Date(value);
-  return Object.prototype.toString.call(value) === "[object Object]" ? {} : null;
+  const isOrdinary = Object.prototype.toString.call(value) === "[object Object]";
+  return isOrdinary && !isConstant(value) ? {} : null;
+}
+
+/** Whether nothing in an object can change, as in a member of an enum class. */
+function isConstant(value: object): boolean {
+  const isPrimitive = (name: PropertyKey) => {
+    const field: unknown = Object.getOwnPropertyDescriptor(value, name)!.value;
+    return typeof field !== "object" || field === null;
+  };
+  return Object.isFrozen(value) && Reflect.ownKeys(value).every(isPrimitive);
 }

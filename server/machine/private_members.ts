@@ -1,19 +1,29 @@
 // Recognizes instances with private members, which neither a copy nor JSON keeps. Only the source of their
 // class shows them.
 
-const FIELD = /\.#[\w$]+(?![\w$(])/;
+const FIELD = /\.(#[\w$]+)(?![\w$(])/g;
+
+/** The declaration of a member that belongs to the class, and not to its instances. */
+const STATIC_MEMBER = /\bstatic\s{0,8}(?:get\s{0,8})?(#[\w$]+)/g;
 
 /** A field in a WeakMap, as programs write it and as compilers emit it for older targets. */
-const WEAK_FIELD = /(?:\.set|private\w{0,16})\(this,/i;
+const WEAK_FIELD = /(?:(?<!\bReflect)\.set|private\w{0,16})\(this,/i;
 
 /** Whether an object may hold data that only its class can read. */
 export function mayHavePrivateFields(value: object): boolean {
-  return classSourcesOf(value).some((source) => FIELD.test(source) || WEAK_FIELD.test(source));
+  return classSourcesOf(value).some((source) =>
+    usesInstanceField(source) || WEAK_FIELD.test(source)
+  );
 }
 
 /** Whether an object may have private fields or private methods. */
 export function mayHavePrivateMembers(value: object): boolean {
   return classSourcesOf(value).some((source) => source.includes(".#") || WEAK_FIELD.test(source));
+}
+
+function usesInstanceField(source: string): boolean {
+  const namesOf = (pattern: RegExp) => new Set(source.matchAll(pattern).map(([, name]) => name));
+  return !namesOf(FIELD).isSubsetOf(namesOf(STATIC_MEMBER));
 }
 
 function classSourcesOf(value: object): string[] {

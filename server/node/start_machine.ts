@@ -94,7 +94,8 @@ export async function startMachineOn<Result>(
   const { service } = node;
   return {
     node,
-    propose: (payload, limit) => service.propose(payload, limit),
+    // The log keeps the array, and the caller may reuse its own.
+    propose: async (payload, limit) => await service.propose(new Uint8Array(payload), limit),
     readable: async ({ timeoutMs }) => void await service.readable({ timeoutMs }),
     requireState: () => service.requireState(),
     awaitState: (limit) => service.awaitState(limit),

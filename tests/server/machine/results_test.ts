@@ -143,6 +143,20 @@ Deno.test("at a sole member, a result keeps the fields that its class has in a W
   assertEquals(amounts.get(await group.propose(7)), 7);
 });
 
+Deno.test("at a sole member, a result is its constant unless a part of that can change", async () => {
+  class Verdict {
+    constructor(readonly detail: unknown) {}
+  }
+  const results = [Object.freeze(new Verdict("booked")), Object.freeze(new Verdict([1]))];
+  await using group = await RaftKV.openMachine(defineStateMachine({
+    initial: () => null,
+    apply: (state, index: number) => ({ state, result: results[index] }),
+    query: () => null,
+  }));
+  assertStrictEquals(await group.propose(0), results[0]);
+  assertEquals((await group.propose(1))!.detail === results[1]!.detail, false);
+});
+
 Deno.test("a command that has only private fields is not proposed", async () => {
   class Step {
     #size = 7;

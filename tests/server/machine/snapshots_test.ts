@@ -299,9 +299,23 @@ Deno.test("with restore alone, private fields are saved only through toJSON", ()
       return Math.floor(amount + this.#half());
     }
   }
+  class Limited {
+    static #limit = 100;
+    assign(name: string): boolean {
+      return Reflect.set(this, name, Limited.#limit);
+    }
+  }
+  class Capped {
+    static #limit = 100;
+    #balance = 0;
+    add(amount: number): number {
+      return this.#balance = Math.min(this.#balance + amount, Capped.#limit);
+    }
+  }
   const save = (Class: new () => object) => [
     ...holderOf([new Class()], { restore: () => [new Class()] }).snapshot(),
   ];
   assertThrows(() => save(Account), DecodeError, "private fields of Account");
-  for (const Class of [Listed, Rounder]) assert(save(Class).length > 0);
+  assertThrows(() => save(Capped), DecodeError, "private fields of Capped");
+  for (const Class of [Listed, Rounder, Limited]) assert(save(Class).length > 0);
 });
