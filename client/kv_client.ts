@@ -96,7 +96,8 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
   private constructor(options: ConnectOptions) {
     const random = options.random ?? Math.random;
     const timers = options.timers ?? systemTimers;
-    const { fetch, fetchOnce, webSocket: open, close } = transportOf(options);
+    const endpoints = new EndpointPicker(options.endpoints, random());
+    const { fetch, fetchOnce, webSocket: open, mayReach, close } = transportOf(options);
     const http = httpSender({ fetch, fetchOnce });
     const mayResend = fetchOnce === null;
     const pool = open === false ? null : new SocketPool({
@@ -109,7 +110,6 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
     });
     const send = pool?.send ?? http;
     const closed = this.#closing.signal;
-    const endpoints = new EndpointPicker(options.endpoints, random());
     const timeoutMs = timeoutMsOf(options, TIMEOUT_MS_DEFAULT);
     this.#pool = pool;
     this.#onClose = async () => {
@@ -117,7 +117,7 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
       await options.onClose?.();
     };
     const isLearning = options.discover !== false;
-    this.#discovery = new Discovery({ send, timers, endpoints, closed, isLearning });
+    this.#discovery = new Discovery({ send, timers, endpoints, closed, isLearning, mayReach });
     const openWatch = pool === null ? httpWatch(fetch) : socketWatch(pool, httpWatch(fetch));
     this.#watching = {
       open: ownStoreWatch(openWatch, { endpoints, discovery: this.#discovery }),

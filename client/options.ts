@@ -35,7 +35,8 @@ export interface ConnectOptions {
   readonly timeoutMs?: number;
   /**
    * Whether to ask the cluster for its other members; true if not given. A member is used only
-   * after it has responded, so unreachable URLs do not delay requests.
+   * after it has responded, so unreachable URLs do not delay requests. In Deno, the client skips
+   * members for which the program has no permission.
    */
   readonly discover?: boolean;
   /**

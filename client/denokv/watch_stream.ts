@@ -1,5 +1,7 @@
 // The states of watched keys as a stream.
 
+import { bytesEqual } from "@raftkv/core/bytes";
+import type { KvEntry } from "@raftkv/core/kv-connect";
 import type { Database } from "./database.ts";
 import type { KvEntryMaybe, KvKey } from "./deno_kv.ts";
 import { entryMaybeOf } from "./entry.ts";
@@ -23,11 +25,10 @@ export function watchStream(
   const states = database.watch(encoded, cancelled.signal);
 
   async function* changes(): AsyncGenerator<KvEntryMaybe<unknown>[], void> {
-    let last: string | undefined;
+    let last: readonly (KvEntry | undefined)[] | undefined;
     for await (const entries of states) {
-      const versions = JSON.stringify(entries.map((entry) => entry?.versionstamp));
-      if (versions === last && !raw) continue;
-      last = versions;
+      if (!raw && last?.every((entry, index) => isSameWrite(entry, entries[index]))) continue;
+      last = entries;
       yield encoded.map((key, index) => entryMaybeOf(decodeKey(key), entries[index]));
     }
   }
@@ -45,4 +46,10 @@ export function watchStream(
       await source.return();
     },
   });
+}
+
+/** Compares the values too, since a new store reuses the versionstamps of the one that it replaces. */
+function isSameWrite(a: KvEntry | undefined, b: KvEntry | undefined): boolean {
+  const none = new Uint8Array();
+  return a?.versionstamp === b?.versionstamp && bytesEqual(a?.value ?? none, b?.value ?? none);
 }

@@ -3,12 +3,12 @@
 
 import { hasShape } from "./response_checks.ts";
 import type { AttemptResult, SendRequest } from "./attempt.ts";
-import type { EndpointPicker, QuorumReport } from "./endpoint_picker.ts";
+import type { EndpointPicker, KnownMember, QuorumReport } from "./endpoint_picker.ts";
 import { OPERATIONS } from "@raftkv/core/api";
 import { beganEmpty, isOtherStore } from "@raftkv/core/identity/internal";
 import { KvError } from "../kv_error.ts";
 import type { OperationRequest } from "./operation.ts";
-import { RequestScope } from "./request_scope.ts";
+import { onAbort, RequestScope } from "./request_scope.ts";
 import type { ResponseSource } from "./response_source.ts";
 import type { Timers } from "./timers.ts";
 
@@ -22,6 +22,8 @@ const REFRESH_MS = 60_000;
 const REFRESH_SOON_MS = 2_000;
 /** The interval at which the node of an HTTP stream is asked: just under that of its pings. */
 const STREAM_CHECK_MS = 4_500;
+/** The first of the doubling pauses while a node that has accepted a stream names no store. */
+const STORE_ID_PAUSE_MS_FIRST = 50;
 
 const QUESTIONS = {
   health: { op: "health", fields: {} },
@@ -39,6 +41,8 @@ export interface DiscoveryContext {
   readonly closed: AbortSignal;
   /** Whether to use members that were not given. */
   readonly isLearning: boolean;
+  /** Whether the program may connect to a URL. */
+  readonly mayReach: (url: string) => boolean;
 }
 
 /** Sends requests in the background, one of a kind to each endpoint at a time. */
@@ -56,6 +60,8 @@ export class Discovery {
   #membersIndex = { named: -1, learned: -1 };
   #review: Promise<void> | null = null;
   #storeLost = new AbortController();
+  /** Ends the streams at each endpoint. */
+  readonly #streams = new Map<string, AbortController>();
 
   constructor(context: DiscoveryContext) {
     this.#context = context;
@@ -95,10 +101,37 @@ export class Discovery {
       this.#learnFrom(endpoint, from.membersIndex ?? null);
     } else {
       endpoints.backOff(endpoint, timers.nowMs());
+      this.#endStreams(endpoint);
       this.#reviewStore();
     }
     this.checkOthers();
     return isOurs;
+  }
+
+  /**
+   * Returns the scope of a stream. It is aborted with `signal`, when the node proves to belong to another
+   * store, and when the client changes its store.
+   */
+  streamScope(endpoint: string, signal: AbortSignal): RequestScope {
+    const left = this.#streams.get(endpoint) ?? new AbortController();
+    this.#streams.set(endpoint, left);
+    const scope = new RequestScope(this.#context.timers, Infinity, [signal, left.signal]);
+    onAbort(scope.signal, () => scope.dispose());
+    return scope;
+  }
+
+  /**
+   * Asks a node a few times for the id of its store, if it lacks the one that the client knows. A new
+   * store draws its id just after it has begun to serve, and an HTTP stream does not announce it.
+   */
+  async askForStoreId(endpoint: string, stream: RequestScope): Promise<void> {
+    const { endpoints } = this.#context;
+    for (let pauseMs = STORE_ID_PAUSE_MS_FIRST; pauseMs < STREAM_CHECK_MS; pauseMs *= 2) {
+      if (!endpoints.store.storeId || !endpoints.lacksStoreId(endpoint)) return;
+      await stream.sleep(pauseMs).catch(() => {});
+      if (stream.signal.aborted) return;
+      await this.check(endpoint);
+    }
   }
 
   /**
@@ -178,9 +211,15 @@ export class Discovery {
     if (this.#context.closed.aborted || !endpoints.maybeChangeStore(reports)) return;
     this.#membersIndex = { named: -1, learned: -1 };
     this.#lastMs = -Infinity;
+    for (const url of this.#streams.keys()) this.#endStreams(url);
     const served = reports.filter(({ url, source }) => this.onResponse(url, source));
     // A node that is joining a restored store has no log yet, so one response is no proof.
     if (served.every(({ source }) => beganEmpty(source, former))) this.#endLeases();
+  }
+
+  #endStreams(endpoint: string): void {
+    this.#streams.get(endpoint)?.abort();
+    this.#streams.delete(endpoint);
   }
 
   #endLeases(): void {
@@ -218,7 +257,9 @@ export class Discovery {
   }
 
   async #learn(endpoint: string, question: "status" | "members"): Promise<void> {
-    const { endpoints } = this.#context;
+    const { endpoints, mayReach } = this.#context;
+    const reachable = (members: readonly KnownMember[]) =>
+      members.filter(({ url }) => mayReach(url));
     // A response that is under way may precede the latest change.
     const earlier = this.#underWay.get(`members ${endpoint}`);
     if (earlier !== undefined) await earlier;
@@ -227,10 +268,13 @@ export class Discovery {
     const { body } = result;
     if (hasShape(body, OPERATIONS.members.response)) {
       this.#membersIndex.learned = body.index;
-      endpoints.learnMembers(body.members, body.leaderId);
+      endpoints.learnMembers(reachable(body.members), body.leaderId);
     } else if (hasShape(body, OPERATIONS.status.response)) {
-      endpoints.learnMembers(body.nodes, body.leaderId);
+      endpoints.learnMembers(reachable(body.nodes), body.leaderId);
     }
+    // A client that goes straight to the leader would never see that its proxy leads elsewhere.
+    const { proxyUrls } = endpoints;
+    if (!proxyUrls.includes(endpoint)) { for (const url of proxyUrls) void this.check(url); }
     this.checkOthers();
   }
 

@@ -2,6 +2,7 @@
 // that responds. A learned URL is used only after it has responded as a member of the client's store.
 
 import {
+  areTwoClusters,
   describeStore,
   isOtherStore,
   type StoreIdentity,
@@ -51,6 +52,8 @@ export class EndpointPicker {
   #store: StoreIdentity = {};
   #formerStore: StoreIdentity | null = null;
   #generation = 0;
+  /** Whether the client's store has confirmed a quorum since the given endpoints have left it. */
+  #hasOutlivedSwitch = false;
   #leaderId: string | null = null;
   /** The index of the endpoint to use while no leader is known; changes when it fails. */
   #home: number;
@@ -81,9 +84,15 @@ export class EndpointPicker {
     return this.#endpoints.some((each) => each.isUp && each.wasMember && this.#isForeign(each));
   }
 
-  /** Whether every endpoint that could take a request belongs to another store. */
+  /** Whether every endpoint that could take a request belongs to another store, or bypasses a proxy. */
   get isDeserted(): boolean {
-    return !this.#endpoints.some((each) => this.#isUsable(each));
+    return this.#isSwitched || !this.#endpoints.some((each) => this.#isUsable(each));
+  }
+
+  /** The given URLs if none of them is that of a member, as behind a proxy; else none. */
+  get proxyUrls(): readonly string[] {
+    const given = this.#endpoints.filter(({ isGiven }) => isGiven).map(({ url }) => url);
+    return this.#members.some(({ url }) => given.includes(url)) ? [] : given;
   }
 
   /** Whether the node at a URL has last named another store than the client's. */
@@ -184,8 +193,11 @@ export class EndpointPicker {
     const other = this.#endpoints.find(({ source = {} }) => isOtherStore(source, store));
     const [a, b] = this.#endpoints.filter((each) => each === rival || each === other);
     if (a?.source === undefined || b?.source === undefined) return null;
+    const serving = [a, b].filter((each) => this.#knowsLeaderOf(each.source!));
+    const quorum = ["Neither has", `Only the store at ${serving[0]?.url} has`, "Both have"];
     return `${a.url} belongs to cluster ${describeStore(a.source, b.source)}, ` +
-      `${b.url} to ${describeStore(b.source, a.source)}`;
+      `${b.url} to ${describeStore(b.source, a.source)}. ${quorum[serving.length]} a quorum. ` +
+      "Stop the nodes of the store that you do not want, or correct the endpoints";
   }
 
   /** Whether a split may pass: the store is being replaced, or a silent node may return in another. */
@@ -208,6 +220,7 @@ export class EndpointPicker {
     if (clusterId !== null || !hasResponded(endpoint)) endpoint.source = source;
     if (this.#isForeign(endpoint)) return false;
     if (clusterId !== null) endpoint.wasMember = true;
+    if (endpoint.isGiven) this.#hasOutlivedSwitch = false;
     // From here, a learned URL may lead to any cluster.
     if (endpoint.isGiven || this.#store.clusterId) {
       this.#store = {
@@ -231,6 +244,8 @@ export class EndpointPicker {
     const witnesses = reports.map(({ url, source, lacksQuorum }) => (
       { store: source, lacksQuorum, wasMember: this.#find(url)?.wasMember === true }
     ));
+    this.#hasOutlivedSwitch = this.#isSwitched &&
+      witnesses.some(({ store, lacksQuorum }) => !lacksQuorum && !isOtherStore(this.#store, store));
     const successor = successorOf(this.#store, witnesses);
     if (successor === null) return false;
     this.#formerStore = this.#store;
@@ -306,6 +321,20 @@ export class EndpointPicker {
     }
   }
 
+  /** Whether the given endpoints are proxies that all lead to another cluster now. */
+  get #isSwitched(): boolean {
+    const hasLeft = ({ isUp, source }: Endpoint) => isUp && areTwoClusters(this.#store, source!);
+    return this.#endpoints.every((each) => !each.isGiven || hasLeft(each)) &&
+      this.proxyUrls.length > 0;
+  }
+
+  /** Whether a node of a store has last named a leader. A leader without a quorum steps down. */
+  #knowsLeaderOf(store: StoreIdentity): boolean {
+    return this.#endpoints.some(({ isUp, source }) =>
+      isUp && source!.leaderId !== null && !isOtherStore(store, source!)
+    );
+  }
+
   #isForeign({ source }: Endpoint): boolean {
     return source !== undefined && isOtherStore(this.#store, source);
   }
@@ -316,11 +345,13 @@ export class EndpointPicker {
 
   /**
    * Whether an endpoint has another store that the program may mean: it was given and has never had
-   * the client's store, or the store that the client has left serves there again.
+   * the client's store, it is a proxy that has left that store while it serves, or the store that the
+   * client has left serves there again.
    */
   #isRival(endpoint: Endpoint): boolean {
     const { source, isGiven, wasMember, isUp } = endpoint;
     if (source === undefined || !isUp || !this.#isForeign(endpoint)) return false;
+    if (isGiven && this.#hasOutlivedSwitch && this.#isSwitched) return true;
     const isFormer = this.#formerStore !== null && !isOtherStore(this.#formerStore, source);
     return isFormer ? source.leaderId !== null : isGiven && !wasMember;
   }

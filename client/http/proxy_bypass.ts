@@ -26,7 +26,7 @@ export class ProxyBypass {
 
   /** Returns the client for a URL; null if the runtime's own choice applies. */
   clientFor(url: string): HttpClient | null {
-    const origin = LOCAL_ORIGIN.exec(url)?.[0];
+    const origin = LOCAL_ORIGIN.exec(url)?.[0].replace(/^ws/i, "http");
     if (origin === undefined) return null;
     if (!this.#clients.has(origin)) this.#clients.set(origin, this.#create(new URL(origin)));
     return this.#clients.get(origin) ?? null;

@@ -12,11 +12,13 @@ import { sendingOnce } from "./sending_once.ts";
 export interface Transport extends Fetches {
   /** False for HTTP only. */
   readonly webSocket: OpenSocket | false;
+  /** Whether the program may connect to a URL without a prompt of its runtime. */
+  readonly mayReach: (url: string) => boolean;
   /** Closes the connections that it keeps. */
   readonly close: () => void;
 }
 
-type RuntimeTransport = Omit<Transport, "fetchOnce">;
+type RuntimeTransport = Omit<Transport, "fetchOnce" | "mayReach">;
 
 /**
  * Returns the transport for a client's options.
@@ -33,11 +35,17 @@ export function transportOf(options: ConnectOptions): Transport {
   if (options.tls !== undefined && (options.fetch ?? options.fetchOnce) !== undefined) {
     throw new TypeError("Cannot use tls: A custom fetch must configure its own certificates");
   }
-  const base = options.tls === undefined ? defaultTransport() : tlsTransport(options.tls);
+  const isCustom = options.fetch !== undefined;
+  const base = {
+    ...options.tls === undefined
+      ? defaultTransport(isCustom ? [] : options.endpoints)
+      : tlsTransport(options.tls),
+    mayReach: (url: string) => isCustom || isPermitted(url),
+  };
   const { fetch = lookupGate.guard(base.fetch) } = options;
   // A custom `fetch` must receive all requests.
-  const { webSocket = options.fetch === undefined && base.webSocket } = options;
-  const fetchOnce = options.fetchOnce ?? (options.fetch === undefined ? sendingOnce(fetch) : null);
+  const { webSocket = !isCustom && base.webSocket } = options;
+  const fetchOnce = options.fetchOnce ?? (isCustom ? null : sendingOnce(fetch));
   if (token === undefined) return { ...base, fetch, fetchOnce, webSocket };
   const authorized = (fetch: Fetch): Fetch => (url, init) =>
     fetch(url, { ...init, headers: { ...init.headers, authorization: `Bearer ${token}` } });
@@ -63,7 +71,21 @@ export function transportOf(options: ConnectOptions): Transport {
  */
 const HTTP1_ONLY = { http2: false };
 
-function defaultTransport(): RuntimeTransport {
+/** Whether Deno has granted access to the host of a URL. Other runtimes ask for none. */
+function isPermitted(url: string): boolean {
+  const { Deno: deno } = globalThis as Runtime;
+  if (deno === undefined) return true;
+  try {
+    const { hostname, port, protocol } = new URL(url);
+    const host = `${hostname}:${port || (protocol === "https:" ? 443 : 80)}`;
+    return deno.permissions.querySync({ name: "net", host }).state === "granted";
+  } catch {
+    // Some hosts of Deno have no permissions.
+    return true;
+  }
+}
+
+function defaultTransport(endpoints: readonly string[]): RuntimeTransport {
   const { Deno: deno } = globalThis as Runtime;
   let client: { close(): void } | undefined;
   const bypass = new ProxyBypass();
@@ -72,16 +94,17 @@ function defaultTransport(): RuntimeTransport {
     if (direct === null) return new WebSocket(url, protocol);
     return new WebSocket(url, { protocols: [protocol], client: direct } as never);
   };
+  const clientFor = (url: string) =>
+    // Some hosts of Deno lack `createHttpClient`.
+    url.startsWith("https:") && deno?.createHttpClient !== undefined
+      ? client ??= denoClientOf(deno, HTTP1_ONLY)
+      : bypass.clientFor(url);
+  // Deno's sanitizer would blame the first test that uses a shared client for these resources.
+  for (const url of endpoints.filter(isPermitted)) clientFor(url);
   return {
     fetch: (url, init) => {
-      const direct = bypass.clientFor(url);
-      if (direct !== null) return globalThis.fetch(url, { ...init, client: direct } as RequestInit);
-      // Some hosts of Deno lack `createHttpClient`.
-      if (!url.startsWith("https:") || deno?.createHttpClient === undefined) {
-        return globalThis.fetch(url, init);
-      }
-      client ??= denoClientOf(deno, HTTP1_ONLY);
-      return globalThis.fetch(url, { ...init, client } as RequestInit);
+      const client = clientFor(url);
+      return globalThis.fetch(url, client === null ? init : { ...init, client } as RequestInit);
     },
     // Node 20 has no WebSocket. In workerd, one belongs to the request that has opened it.
     webSocket: typeof WebSocket !== "undefined" &&
@@ -93,9 +116,12 @@ function defaultTransport(): RuntimeTransport {
   };
 }
 
-/** The parts of Deno and Node that take certificates. */
+/** The parts of Deno and Node that take certificates, and grant access to hosts. */
 export interface Runtime {
-  readonly Deno?: { createHttpClient(options: object): { close(): void } };
+  readonly Deno?: {
+    createHttpClient(options: object): { close(): void };
+    readonly permissions: { querySync(query: object): { readonly state: string } };
+  };
   readonly process?: { getBuiltinModule?(name: string): unknown };
 }
 

@@ -17,6 +17,7 @@ import { hasShape, isStream } from "../http/response_checks.ts";
 import { backoffMs } from "../http/retry.ts";
 import { systemTimers, type Timers } from "../http/timers.ts";
 import { transportOf } from "../http/transport.ts";
+import { KvError } from "../kv_error.ts";
 import type { ConnectOptions } from "../options.ts";
 import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "../request_options.ts";
 import { framesOf, latestOf } from "./watch_frames.ts";
@@ -61,10 +62,10 @@ export class KvConnectClient implements AsyncDisposable {
     const { random = Math.random, timers = systemTimers, discover: isLearning = true } = options;
     const endpoints = new EndpointPicker(options.endpoints, random());
     const timeoutMs = timeoutMsOf(options, TIMEOUT_MS_DEFAULT);
-    const { fetch, fetchOnce, close } = transportOf(options);
+    const { fetch, fetchOnce, mayReach, close } = transportOf(options);
     const send = httpSender({ fetch, fetchOnce });
     const shared = { send, timers, endpoints, closed: this.#closing.signal };
-    const discovery = new Discovery({ ...shared, isLearning });
+    const discovery = new Discovery({ ...shared, isLearning, mayReach });
     const context = { ...shared, random, discovery, timeoutMs, attemptStepMs: ATTEMPT_STEP_MS };
     const limiter = () =>
       new Limiter({ timers, places: IN_FLIGHT_MAX, obstacle: () => this.obstacle });
@@ -179,13 +180,23 @@ export class KvConnectClient implements AsyncDisposable {
         { timeoutMs: limitMs, signal },
         (timeoutMs) => requester.read({ ...call, onServed }, { signal, timeoutMs }),
       );
+    const reopen = () =>
+      open(Infinity).catch((error) => {
+        if (error instanceof KvError && error.retryable) return null;
+        throw error;
+      });
     let failures = 0;
-    for (let stream = await open(this.#timeoutMs);; stream = await open(Infinity)) {
-      for await (const frame of framesOf(stream, { signal, timers: this.timers })) {
-        if (this.#endpoints.isOfOtherStore(endpoint)) break;
-        this.#discovery.onStreaming(endpoint, { isAnnounced: false });
-        failures = 0;
-        yield frame;
+    let body: ReadableStream<Uint8Array> | null = await open(this.#timeoutMs);
+    for (;; body = await reopen()) {
+      if (body !== null) {
+        const stream = this.#discovery.streamScope(endpoint, signal);
+        for await (const frame of framesOf(body, { signal: stream.signal, timers: this.timers })) {
+          if (this.#endpoints.isOfOtherStore(endpoint)) break;
+          this.#discovery.onStreaming(endpoint, { isAnnounced: false });
+          failures = 0;
+          yield frame;
+        }
+        stream.dispose();
       }
       await scope.sleep(backoffMs(++failures, this.random()));
     }

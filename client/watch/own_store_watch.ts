@@ -4,7 +4,10 @@ import type { Discovery } from "../http/discovery.ts";
 import type { EndpointPicker } from "../http/endpoint_picker.ts";
 import { type OpenWatch, WatchBroken } from "./watch_stream.ts";
 
-/** Opens watches that end as soon as their node proves to belong to another store. */
+/**
+ * Opens watches that end as soon as their node proves to belong to another store. The caller must abort
+ * the signal of each watch in the end.
+ */
 export function ownStoreWatch(
   open: OpenWatch,
   { endpoints, discovery }: { readonly endpoints: EndpointPicker; readonly discovery: Discovery },
@@ -12,13 +15,15 @@ export function ownStoreWatch(
   return async function* (endpoint, fields, signal) {
     let isAnnounced = false;
     let hasEvents = false;
+    const stream = discovery.streamScope(endpoint, signal);
     try {
-      for await (const message of open(endpoint, fields, signal)) {
+      for await (const message of open(endpoint, fields, stream.signal)) {
         if (message.type === "opened") {
           isAnnounced = message.isAnnounced;
           // The other endpoints cannot be compared with a node that names no cluster.
           const recorder = message.from.clusterId ? discovery : endpoints;
           if (!recorder.onResponse(endpoint, message.from)) return;
+          if (!isAnnounced) void discovery.askForStoreId(endpoint, stream);
         } else if (message.type === "events" && !hasEvents) {
           hasEvents = true;
           // A new store may have accepted the watch before it had an id.
@@ -29,7 +34,9 @@ export function ownStoreWatch(
         yield message;
       }
     } catch (error) {
-      if (error instanceof WatchBroken && !signal.aborted) discovery.checkOthers();
+      if (signal.aborted) throw error;
+      if (stream.signal.aborted) return;
+      if (error instanceof WatchBroken) discovery.checkOthers();
       throw error;
     }
   };

@@ -28,6 +28,7 @@
  * |               | the cluster in its settings exists without it          | it exits (1)           |
  * | any node      | a request names another store                          | it refuses             |
  * | a client      | another store at an endpoint that never had its own    | `different_clusters`   |
+ * |               | another cluster behind all its proxies; its own serves | `different_clusters`   |
  * |               | another store at a member's URL; its own has a quorum  | it avoids that URL     |
  * |               | the same; its own has none, and was replaced (2)       | it changes its store   |
  * | `health`      | two stores, or two leaders that each confirm a quorum  | critical               |

@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertLess } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { anyAborted } from "../../cli/stop_signal.ts";
 import { VirtualTime } from "./virtual_time.ts";
@@ -58,4 +58,30 @@ Deno.test("a status with a short time limit arrives although a member is silent"
   };
   await using kv = connect({ endpoints: ["http://n1.test"], discover: false, timers: time, fetch });
   assertEquals(await time.run(kv.status({ timeoutMs: 2_000 })), status);
+});
+
+Deno.test("a watch over HTTP notices a new store that draws its id after it has accepted the watch", async () => {
+  const time = new VirtualTime();
+  const streams: ReadableStreamDefaultController[] = [];
+  let storeId: string | null = "old";
+  const fetch = (address: string): Promise<Response> => {
+    const headers = { "RaftKV-Cluster": "c", "RaftKV-Node": "n1", "RaftKV-Members-Index": "1" };
+    const body = new URL(address).pathname === "/v1/watch"
+      ? new ReadableStream({ start: (stream) => void streams.push(stream) })
+      : '{"status":"ok","revision":2,"items":[],"cursor":null}';
+    const store = storeId === null ? {} : { "RaftKV-Store": storeId };
+    return Promise.resolve(new Response(body, { headers: { ...headers, ...store } }));
+  };
+  await using kv = connect({ endpoints: ["http://n1.test"], discover: false, timers: time, fetch });
+  const events = kv.watch({ revision: 100 });
+  const first = events.next();
+  await time.settle();
+  storeId = null;
+  streams[0]!.close();
+  await time.pass(200);
+  assertEquals(streams.length, 2);
+  storeId = "new";
+  assertEquals((await time.run(first)).value?.type, "reset");
+  assertLess(time.nowMs(), 1_000);
+  await events.return();
 });

@@ -11,6 +11,7 @@ import {
 } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
+import { systemTimers } from "../../client/http/timers.ts";
 import { Ports } from "../../tools/harness/ports.ts";
 import { until } from "../../tools/harness/until.ts";
 
@@ -67,6 +68,7 @@ for (const transport of ["HTTP", "WebSocket"] as const) {
     const error = await until("a refusal", () => kv.get("x").then(() => false, (error) => error));
     assertEquals(error.code, "different_clusters");
     await assertRejects(() => kv.put("x", 1), KvError, "(store ");
+    await assertRejects(() => kv.put("x", 1), KvError, "Both have a quorum. Stop the nodes");
     await stores.second.close();
     await until("a write", () => kv.put("x", 1).catch(() => false));
   });
@@ -120,6 +122,22 @@ for (const transport of ["HTTP", "WebSocket"] as const) {
     await theirs.kept.release({ confirm: true });
   });
 
+  Deno.test(`a silent watch follows its client to a new store (${transport})`, async () => {
+    await using stores = await twoStores(transport);
+    // No message arrives, and no limit of silence ends the watch.
+    const after = (delayMs: number, ring: () => void) =>
+      delayMs === 15_000 ? () => {} : systemTimers.after(delayMs, ring);
+    await using kv = connect({ ...stores.options, timers: { ...systemTimers, after } });
+    await kv.put("x", "old");
+    const events = kv.watch({ key: "x", revision: 1_000 });
+    const first = events.next();
+    await until("the watch", async () => /^raftkv_mvcc_watchers 1/m.test(await kv.metrics()));
+    await stores.leadToSecond(A, B);
+    await kv.get("x");
+    assertEquals((await first).value?.type, "reset");
+    await events.return();
+  });
+
   Deno.test(`a watch follows a new start with a reset (${transport})`, async () => {
     await using stores = await twoStores(transport);
     await using kv = connect(stores.options);
@@ -146,6 +164,23 @@ Deno.test("an observer sees the leader of a new store that has the key of the ol
   await stores.leadToSecond(A, B);
   assertEquals((await leaders.next()).value?.value, "new");
   await leaders.return();
+});
+
+Deno.test("a watch of Deno KV sees a new store's value that has the old versionstamp", async () => {
+  await using stores = await twoStores("HTTP");
+  const write = async (host: string, value: string) => {
+    using kv = await openKv({ endpoints: [`http://${host}`], discover: false, timeoutMs: 60_000 });
+    return (await kv.set(["x"], value)).versionstamp;
+  };
+  assertEquals(await write(stores.first.host, "old"), await write(stores.second.host, "new"));
+  using kv = await openKv(stores.options);
+  const states = kv.watch([["x"]]).getReader();
+  assertEquals((await states.read()).value?.[0].value, "old");
+  await stores.leadToSecond(A, B);
+  // The first store stays up, so only the client can end the stream.
+  await kv.get(["x"]);
+  assertEquals((await states.read()).value?.[0].value, "new");
+  await states.cancel();
 });
 
 Deno.test("a client of Deno KV stays with its store", async () => {
