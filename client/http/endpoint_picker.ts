@@ -193,11 +193,8 @@ export class EndpointPicker {
     const other = this.#endpoints.find(({ source = {} }) => isOtherStore(source, store));
     const [a, b] = this.#endpoints.filter((each) => each === rival || each === other);
     if (a?.source === undefined || b?.source === undefined) return null;
-    const serving = [a, b].filter((each) => this.#knowsLeaderOf(each.source!));
-    const quorum = ["Neither has", `Only the store at ${serving[0]?.url} has`, "Both have"];
     return `${a.url} belongs to cluster ${describeStore(a.source, b.source)}, ` +
-      `${b.url} to ${describeStore(b.source, a.source)}. ${quorum[serving.length]} a quorum. ` +
-      "Stop the nodes of the store that you do not want, or correct the endpoints";
+      `${b.url} to ${describeStore(b.source, a.source)}. ${this.#adviceOn([a, b])}`;
   }
 
   /** Whether a split may pass: the store is being replaced, or a silent node may return in another. */
@@ -326,6 +323,17 @@ export class EndpointPicker {
     const hasLeft = ({ isUp, source }: Endpoint) => isUp && areTwoClusters(this.#store, source!);
     return this.#endpoints.every((each) => !each.isGiven || hasLeft(each)) &&
       this.proxyUrls.length > 0;
+  }
+
+  /** Says which of two endpoints has a store with a quorum, and what the operator can do. */
+  #adviceOn(pair: readonly Endpoint[]): string {
+    const serving = pair.filter(({ source }) => this.#knowsLeaderOf(source!));
+    const idle = pair.find((each) => !serving.includes(each));
+    const facts = serving.length === 1
+      ? `Only the store at ${serving[0]!.url} has a quorum. If that has replaced the other, stop ` +
+        `the node at ${idle!.url}. Else stop`
+      : `${idle ? "Neither has" : "Both have"} a quorum. Stop`;
+    return `${facts} the nodes of the store that you do not want, or correct the endpoints`;
   }
 
   /** Whether a node of a store has last named a leader. A leader without a quorum steps down. */

@@ -118,6 +118,17 @@ Deno.test("a member's new URL replaces its learned one, and stands in for a give
   assertEquals(cache.urls, [A, C, "http://d:1"]);
 });
 
+Deno.test("two stores are described with their quorums, and with the node to stop", () => {
+  const picker = new EndpointPicker([A, B], 0);
+  picker.onResponse(A, { nodeId: "n3", leaderId: null, clusterId: "lost" });
+  picker.onResponse(B, { nodeId: "n1", leaderId: "n1", clusterId: "recovered" });
+  const advice =
+    `Only the store at ${B} has a quorum. If that has replaced the other, stop the node at ${A}.`;
+  assert(picker.split?.includes(advice), `${picker.split}`);
+  picker.onResponse(B, { nodeId: "n1", leaderId: null, clusterId: "recovered" });
+  assert(picker.split?.includes("Neither has a quorum"));
+});
+
 Deno.test("an empty node that waits to join does not count as the store that its URL had", () => {
   const picker = new EndpointPicker([A, B], 0);
   const lost = { nodeId: "n2", leaderId: "n2", clusterId: "lost" };
