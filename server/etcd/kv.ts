@@ -65,7 +65,8 @@ export function kvMethods(
       }
       const needs = permissionsOf({ kind: "etcd_txn", ...txn });
       const serializable = [...request.success, ...request.failure].every(isSerializable);
-      return await store.read(call, { needs, serializable }, async () => {
+      const revision = Math.max(0, ...[...txn.operations, ...txn.otherwise].map(revisionOf));
+      return await store.read(call, { needs, serializable, revision }, async () => {
         const view = store.view();
         const result = await store.run(call, readEtcdBranches(view, txn, rangeReaderOf(store)));
         if (typeof result === "string") throw new ApiError(result);
@@ -88,6 +89,10 @@ export function kvMethods(
 
 function isSerializable({ requestRange }: RequestOp): boolean {
   return requestRange?.serializable === true;
+}
+
+function revisionOf(operation: EtcdOperation): number {
+  return operation.kind === "range" ? operation.revision : 0;
 }
 
 /** Commits a transaction that may write. */
@@ -116,7 +121,7 @@ export function readRange(
   { call, serializable = false }: { readonly call: Call; readonly serializable?: boolean },
 ): Promise<RangeAtRevision> {
   const needs = { kind: "range", mode: "read", range } as const;
-  return store.read(call, { needs, serializable }, () => {
+  return store.read(call, { needs, serializable, revision: range.revision }, () => {
     const { revision, etcdCompactRevision: compactRevision } = store.machine;
     const reason = unreadableReason({ revision, compactRevision }, range.revision);
     if (reason !== null) throw new ApiError(reason);

@@ -23,10 +23,15 @@ export interface ReadOptions {
   readonly needs: Permission | readonly Permission[];
   /** Whether the node's own state will do, without asking the leader. */
   readonly serializable?: boolean;
+  /** The latest revision that the read names, which another node may have shown to the client. */
+  readonly revision?: number;
 }
 
 /** etcd's time limit of a request. */
 const TIMEOUT_MS_MAX = 7_000;
+
+/** The time for which a follower waits for a revision before it calls that a future one. */
+const REVISION_WAIT_MS_MAX = 500;
 
 /** The store behind etcd's API. */
 export class EtcdStore {
@@ -79,9 +84,15 @@ export class EtcdStore {
   /** Reads the node's state. `respond` must read it, or take a view, before it returns. */
   read<Result>(
     call: Call,
-    { needs, serializable = false }: ReadOptions,
+    { needs, serializable = false, revision = 0 }: ReadOptions,
     respond: () => Result | Promise<Result>,
   ): Promise<Result> {
+    const { machine, service } = this;
+    if (serializable && revision > machine.revision && service.status().role !== "leader") {
+      const waitMsMax = Math.min(timeoutOf(call) / 2, REVISION_WAIT_MS_MAX);
+      return service.events.reached(revision, { waitMsMax })
+        .then(() => this.read(call, { needs, serializable }, respond));
+    }
     const freshness = serializable ? STALE : LINEARIZABLE;
     return this.execute(call, {
       kind: "read",

@@ -66,6 +66,9 @@ export interface GrpcStream extends Client {
 
   /** Ends the call, with the status OK if there is no failure. Further calls do nothing. */
   end(failure: GrpcError | null): void;
+
+  /** Ends a call in the middle of a message, with its connection if the client takes nothing on that. */
+  evict(failure: GrpcError): void;
 }
 
 /** Handles a call. It ends when the call has ended, or only waits: a connection has few handlers. */

@@ -175,7 +175,7 @@ class Exchange {
       ...needed,
       connection: this.#stream.connection,
       call,
-      onEvicted: () => this.#stream.end(STOPPED_READING),
+      onEvicted: () => this.#stream.evict(STOPPED_READING),
     });
     try {
       await this.#sendInPieces(response, { window, isQuick: isQuickToEncode(needed) });

@@ -122,6 +122,12 @@ export class CallStream extends Http2Stream implements GrpcStream {
     else this.reset(ERROR.none);
   }
 
+  evict(failure: GrpcError): void {
+    // Go reports any status or reset inside a message as Internal, and a closed connection as Unavailable.
+    if (this.isConnectionStalled) this.owner.terminate();
+    else this.end(failure);
+  }
+
   expire(): void {
     this.end(this.receiveByMs < this.owner.clock.nowMs ? SENDS_TOO_SLOWLY : READS_TOO_SLOWLY);
   }

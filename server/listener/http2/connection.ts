@@ -79,6 +79,7 @@ export class Http2Connection implements Connection {
       heldBytes: 0,
       onRequest: (stream) => this.#waiting.add(stream),
       onClosed: (stream) => this.#onClosed(stream),
+      terminate: () => this.terminate(),
     };
     this.waitingSinceMs = clock.nowMs;
   }

@@ -22,6 +22,8 @@ export interface StreamOwner extends ConnectionOptions {
   /** Takes a stream that is ready for its handler, to call its `respond`. */
   readonly onRequest: (stream: Http2Stream) => void;
   readonly onClosed: (stream: Http2Stream) => void;
+  /** Closes the connection at once. */
+  readonly terminate: () => void;
 }
 
 /** The window of a stream, until the stream asks for more. */
@@ -82,6 +84,12 @@ export abstract class Http2Stream {
   /** Stands for the connection. */
   get connection(): object {
     return this.owner;
+  }
+
+  /** Whether the stream waits for room on the connection, so that no other response could leave either. */
+  protected get isConnectionStalled(): boolean {
+    const { output, blocked } = this.owner;
+    return blocked.has(this) && (output.windowBytes === 0 || output.sizeBytes > WRITE_BYTES);
   }
 
   /** The time after which {@linkcode Http2Stream.expire} is due. */

@@ -11,11 +11,20 @@ import { buffer } from "node:stream/consumers";
 import { ByteBudget } from "../../../server/flow/byte_budget.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { startNodeOn } from "../../../server/node/start_node.ts";
-import { GrpcClient } from "../../../tools/harness/grpc_client.ts";
+import { framed, GrpcClient } from "../../../tools/harness/grpc_client.ts";
 import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
 import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { ManualClock } from "../../support/host.ts";
+import {
+  DATA,
+  END_HEADERS,
+  END_STREAM,
+  fieldsOf,
+  frame,
+  HEADERS,
+  PREFACE,
+} from "../listener/raw_http2.ts";
 import { hasNoWindows, takeAllWindows } from "./take_windows.ts";
 
 const MIB = 2 ** 20;
@@ -146,18 +155,60 @@ for (const [name, read] of Object.entries({ ...READS, ...BACKUPS, "a write": WRI
     // It has space for two windows.
     const budget = subject.setBudget(MIB / 4);
     const stalled = [await read(subject), await read(subject)];
-    const waiting = subject.grpc().call("range", RANGE);
-    await until("a response to wait", () => budget.responses.isCrowded);
-    await until("an eviction", () => {
-      subject.clock.advance(2_000);
-      return !budget.responses.isCrowded;
-    });
-    await waiting;
+    await evictOne(subject, budget);
     const ends = await Promise.allSettled(stalled.map((finish) => finish()));
     assertEquals(ends.map(({ status }) => status).sort(), ["fulfilled", "rejected"]);
     await until("all windows to be free", () => hasNoWindows(budget));
   });
 }
+
+/** Lets a further call wait, until the node has evicted a response in its favour. */
+async function evictOne(subject: Subject, budget: ByteBudget): Promise<void> {
+  const waiting = subject.grpc().call("range", RANGE);
+  await until("a response to wait", () => budget.responses.isCrowded);
+  await until("an eviction", () => {
+    subject.clock.advance(2_000);
+    return !budget.responses.isCrowded;
+  });
+  await waiting;
+}
+
+Deno.test("an evicted call ends with its connection if nothing can leave on that", async () => {
+  await using subject = await startSubject();
+  const budget = subject.setBudget(MIB / 4);
+  const type = ["content-type", "application/grpc"].flatMap((
+    text,
+  ) => [text.length, ...Buffer.from(text)]);
+  const fields = [...fieldsOf("POST", "/etcdserverpb.KV/Range"), 0, ...type];
+  const request = Buffer.from([
+    ...PREFACE,
+    ...frame(HEADERS, END_HEADERS, 1, fields),
+    ...frame(DATA, END_STREAM, 1, [...framed("RangeRequest", RANGE)]),
+  ]);
+  // Like a paused process, these clients never widen a window.
+  const sockets = [0, 1].map(() => connect(Number(new URL(subject.node.url).port), "127.0.0.1"));
+  for (const socket of sockets) {
+    subject.owned.defer(() => void socket.destroy());
+    socket.on("error", () => {}).resume().write(request);
+    await until("a full window", () => socket.bytesRead > 65_535);
+  }
+  await evictOne(subject, budget);
+  await until("a closed connection", () => sockets.some(({ closed }) => closed));
+});
+
+Deno.test("an evicted call ends alone if its client reads the connection", async () => {
+  await using subject = await startSubject();
+  const budget = subject.setBudget(MIB / 4);
+  const clients = [subject.grpc(), subject.grpc()];
+  const calls = clients.map((client) => client.open("range").send(RANGE).end());
+  await Promise.all(calls.map(({ stream }) => once(stream, "response")));
+  // The response to a later call shows that the connection has room.
+  for (const client of clients) await client.call("range", { key: "k/small" });
+  await evictOne(subject, budget);
+  const statuses = await Promise.all(calls.map((call) => call.status()));
+  assertEquals(statuses.map((status) => parseInt(status)).sort(), [0, 14]);
+  for (const client of clients) await client.call("range", { key: "k/small" });
+});
 
 Deno.test("a raw value in pieces has its length, by which a client of HTTP/1.0 sees that it is whole", async () => {
   await using subject = await startSubject();
