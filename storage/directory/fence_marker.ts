@@ -1,4 +1,4 @@
-// Marks a data directory from which no node may serve, since another member has the cluster's data.
+// Marks a data directory from which no node may serve, since other members know the node by other data.
 //
 // The file `fenced` holds the id of the cluster in its first line, and then the reason for the
 // operator. It has no effect once the directory belongs to another cluster.

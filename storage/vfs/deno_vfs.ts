@@ -301,7 +301,12 @@ async function withUsableDirectory<T>(path: string, operation: () => Promise<T>)
 }
 
 function reasonOf(error: unknown): string | null {
-  if (error instanceof Deno.errors.NotCapable) return "Deno was started without the permission";
+  if (error instanceof Deno.errors.NotCapable) {
+    return error.message.startsWith("Requires all access")
+      ? "Deno opens paths under /dev, /proc and /sys only with all permissions, and raftkv serve " +
+        "gives some up. Use a tmpfs at another path"
+      : "Deno was started without the permission";
+  }
   if (error instanceof NoSpaceError) return error.message;
   if (isOutOfSpace(error)) return "No space left on the disk";
   return REASONS[codeOf(error) ?? ""] ?? null;

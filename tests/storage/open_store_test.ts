@@ -1,4 +1,10 @@
-import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertRejects,
+  assertStringIncludes,
+  assertThrows,
+} from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";
 import {
@@ -21,6 +27,7 @@ import {
 } from "../../storage/testing/fixtures.ts";
 import { run } from "../../tools/harness/run.ts";
 import { openOn, PATH } from "./workload.ts";
+import { LINUX, needs } from "../support/needs.ts";
 
 const IDENTITY = { clusterId: "cluster-1", nodeId: "n1" as NodeId };
 
@@ -77,6 +84,19 @@ Deno.test("a directory that Deno may not write says so", async () => {
       `Cannot use data directory "${path}": Deno was started without the permission\n`,
     );
   });
+});
+
+needs(LINUX).test("a directory under /dev says why it needs all permissions", async () => {
+  const script = `
+    import { openStore } from "@raftkv/storage";
+    Deno.permissions.revokeSync({ name: "ffi" });
+    const options = { clusterId: "c", nodeId: "n" };
+    await openStore("/dev/shm/data", options).catch((error) => console.log(error.message));
+  `;
+  const cwd = new URL("../..", import.meta.url);
+  const args = ["run", "-A", "--ext=ts", "-"];
+  const { stdout } = await run(Deno.execPath(), args, { cwd, stdin: script });
+  assertStringIncludes(stdout, "under /dev, /proc and /sys only with all permissions");
 });
 
 Deno.test("a directory belongs to the node that made it", async () => {
