@@ -89,6 +89,13 @@ Deno.test("a rollback takes the backups of its own store, then those of the one 
     assertMatch(`${await rolledBack()}`, /Cannot choose a backup .* stores a+, b+; name a file/);
     await save(3, `5-${clusterId}-${storeId}`);
     assertEquals(await rolledBack(), 3);
+    const line = `rollback --all --from ${folder.path} --dry-run`;
+    assertMatch(
+      (await command(line)).stderr,
+      /passed over .* --store\n {2}b+: 1 backup.*\n {2}a+: /,
+    );
+    assertEquals(JSON.parse((await command(`${line} --json`)).stdout).otherStores, [B, A]);
+    assertEquals((await command(`${line} --store ${A}`)).stderr.includes("passed over"), false);
   }));
 
 Deno.test("the remedies of an empty store beside backups restore the data and end the findings", async () => {

@@ -19,6 +19,7 @@ import { loadStoreBackup } from "../snapshot/backup_file.ts";
 import {
   allDamaged,
   BackupChecker,
+  describeStores,
   severalStores,
   storeAmong,
   storesIn,
@@ -34,6 +35,14 @@ export interface BackupSource {
   readonly entries: Iterable<PastEntry>;
   /** The damaged files that were skipped, if any. */
   readonly damaged: readonly string[] | undefined;
+  /** The stores whose backups were passed over, if any. */
+  readonly otherStores: readonly string[] | undefined;
+}
+
+/** A backup to try, and the other stores in its directory unless the operator has chosen one. */
+interface Candidate {
+  readonly from: string;
+  readonly others: readonly StoreBackups[];
 }
 
 /**
@@ -54,7 +63,7 @@ export async function backupSource(
   const running = { clusterId, storeId };
   const checker = new BackupChecker(invocation);
   const name = invocation.flags.get("store");
-  for await (const from of candidatesFor(path, { point, running, name, checker })) {
+  for await (const { from, others } of candidatesFor(path, { point, running, name, checker })) {
     const { summary: { header }, machine } = await loadStoreBackup(invocation.context, from);
     const view = machine.view();
     const isAfterEnd = "revision" in point
@@ -67,7 +76,15 @@ export async function backupSource(
       header.revision <= (await client.revisionAt({})).revision;
     const timeMs = isAfterEnd ? header.takenAtMs : view.times.timeOf(revision);
     const entries = entriesOf(view, { prefix, revision, isOwn });
-    return { from, revision, timeMs, entries, damaged: checker.damaged };
+    if (others.length > 0) {
+      await invocation.output.note(
+        `passed over the backups of other stores; choose one with --store\n${
+          describeStores(others)
+        }`,
+      );
+    }
+    const otherStores = others.length === 0 ? undefined : others.map(({ name }) => name);
+    return { from, revision, timeMs, entries, damaged: checker.damaged, otherStores };
   }
   const what = "revision" in point ? `revision ${point.revision}` : describeTime(point.timeMs);
   const message =
@@ -89,32 +106,38 @@ async function* candidatesFor(
     readonly name: string | undefined;
     readonly checker: BackupChecker;
   },
-): AsyncGenerator<string> {
+): AsyncGenerator<Candidate> {
   const found = path === "-" ? null : await Deno.stat(path).catch(() => null);
   if (found?.isDirectory !== true) {
     if (name !== undefined) throw new UsageError(`Cannot use --store: "${path}" is no directory`);
-    return yield path;
+    return yield { from: path, others: [] };
   }
   const all = await storesIn(path);
   const own = name === undefined ? storesToRollBackFrom(all, running) : [storeAmong(all, name)];
   const earlier = name === undefined ? predecessorOf(own, all) : [];
-  const hasOwn = yield* around(point, own, checker);
-  const hasEarlier = yield* around(point, earlier, checker);
+  let hasSound = false;
+  for (const stores of [own, earlier]) {
+    const others = name === undefined ? all.filter((store) => !stores.includes(store)) : [];
+    for await (const from of around(point, stores, checker)) {
+      hasSound = true;
+      yield { from, others };
+    }
+  }
   if (name === undefined && own.length + earlier.length < all.length) {
     throw severalStores(path, all);
   }
-  if (!hasOwn && !hasEarlier) throw allDamaged(path);
+  if (!hasSound) throw allDamaged(path);
 }
 
 /**
  * Yields the first sound backup after the point, whose history may reach back to it, then the last one
- * before it. Returns whether there was any.
+ * before it.
  */
 async function* around(
   point: Point,
   stores: readonly StoreBackups[],
   checker: BackupChecker,
-): AsyncGenerator<string, boolean> {
+): AsyncGenerator<string> {
   const backups = stores.flatMap((store) => store.backups);
   const beforeCount = 1 +
     backups.findLastIndex(({ revision, takenAtMs }) =>
@@ -124,7 +147,6 @@ async function* around(
   if (after !== null) yield after.path;
   const before = await checker.firstSound(backups.slice(0, beforeCount).reverse());
   if (before !== null) yield before.path;
-  return after !== null || before !== null;
 }
 
 function revisionIn({ times, compactRevision }: KvView, point: Point): number | undefined {

@@ -30,6 +30,8 @@ interface Target {
   readonly timeMs?: number | undefined;
   /** The damaged backups that were skipped, if any. */
   readonly damaged?: readonly string[] | undefined;
+  /** The stores whose backups were passed over, if any. */
+  readonly otherStores?: readonly string[] | undefined;
   /** The backup that has it, and its keys; the store's history has it otherwise. */
   readonly from?: string;
   readonly entries?: Iterable<PastEntry>;
@@ -49,7 +51,8 @@ export async function rollback(invocation: Invocation, argument = ""): Promise<E
   await using client = connectFor(invocation, { isLong: true, isBulk: true });
   const planned = await planOf(invocation, client, argument);
   const { prefix, target, plan } = planned;
-  const source = { to: target.revision, until: plan.until, damaged: target.damaged };
+  const { damaged, otherStores } = target;
+  const source = { to: target.revision, until: plan.until, damaged, otherStores };
   const leased = plan.skipped.filter(({ reason }) => reason === "leased").length;
   if (leased > 0) {
     await output.note(
