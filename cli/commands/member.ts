@@ -71,7 +71,7 @@ export const memberCommand: Command = {
     details: [
       "Start the new node at URL with raftkv serve --join. When it has caught up, it becomes a " +
       "voter and the old member is removed. URL may be that of the old member if its machine " +
-      "lost the disk.",
+      "lost the disk. A learner is removed at once, and the new node stays a learner.",
     ],
     examples: [{
       line: "raftkv member replace n2 http://10.0.0.5:8001",

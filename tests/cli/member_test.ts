@@ -44,7 +44,7 @@ class FakeMembership implements AsyncDisposable {
     }
     return pathname === "/cluster/leader"
       ? Response.json({ id: body?.member ?? "n3", url: "http://n3.test:8001", term: 8 })
-      : Response.json(this.#answerOf());
+      : Response.json(this.#answerOf(), { headers: { "RaftKV-Members-Index": "12" } });
   }
 
   #answerOf() {

@@ -73,6 +73,7 @@ export const ADVICE: Readonly<Record<FailureCode, string>> = {
 export const CLIENT_ERRORS: Readonly<Record<Exclude<KvErrorCode, FailureCode>, string>> = {
   different_clusters: "The endpoints belong to more than one store. Correct the list, or see " +
     "[Two stores](troubleshooting.md#two-stores).",
-  unrecognized: "The response is not from RaftKV, such as the error page of a proxy. Check the " +
-    "endpoints and the proxy.",
+  unrecognized:
+    "No response of RaftKV has arrived: a proxy sent its own, or the connection broke " +
+    "during a request that cannot be repeated. Check the endpoints, the proxy and the `outcome`.",
 };

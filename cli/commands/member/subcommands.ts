@@ -3,13 +3,14 @@
 import type { MemberJson, MembersAnswer, MembersBody } from "@raftkv/core/api";
 import type { Style } from "../../terminal/style.ts";
 import { type Column, tableLines } from "../../terminal/table.ts";
-import { KvError } from "@raftkv/client";
 import type { Invocation } from "../../command.ts";
 import { connectFor, endpointsOf, withScheme } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError } from "../../failures.ts";
+import { changeMembers, withExpectedIndex } from "./change.ts";
+import { memberNamed } from "./member_named.ts";
 import { waitForPromotion } from "./wait_for_promotion.ts";
-import { counted, countIn } from "../../parse/units.ts";
+import { counted } from "../../parse/units.ts";
 
 /** Lists the members. */
 export async function list(invocation: Invocation): Promise<ExitCode> {
@@ -27,10 +28,9 @@ export async function add(invocation: Invocation, address: string): Promise<Exit
   if (!voter && invocation.flags.has("wait")) {
     throw new UsageError("Cannot use --wait with --learner: A learner does not vote");
   }
-  const becomes = voter ? "vote" : "learn";
   const request = { add: [{ url, voter }] };
   const isThere = (member: MemberJson) => (member.role === "learner") !== voter;
-  return await takeIn(invocation, { request, url, becomes, isThere });
+  return await takeIn(invocation, { request, url, isThere });
 }
 
 /** Replaces a member with a new node. */
@@ -40,15 +40,24 @@ export async function replace(
   const [id = "", address = ""] = invocation.positionals;
   const url = await parseUrl(invocation, address);
   const request = { replace: [{ id, url }] };
-  const isThere = (member: MemberJson, { members }: MembersAnswer) =>
-    member.replaces === id ||
-    (member.id !== id && member.role === "voter" && !members.some((each) => each.id === id));
-  return await takeIn(invocation, { request, url, becomes: "vote", isThere });
+  const isThere = (member: MemberJson, response: MembersAnswer, before: MembersAnswer) => {
+    const former = memberNamed(id, before);
+    const formerId = former?.id ?? id;
+    if (member.replaces === formerId) return true;
+    const hasLeft = response.members.every((each) => each.id !== formerId);
+    return hasLeft && (member.role === "voter" || member.role === former?.role);
+  };
+  return await takeIn(invocation, { request, url, isThere });
 }
 
 /** Removes a member. */
 export async function remove(invocation: Invocation, id: string): Promise<ExitCode> {
-  const response = await change(invocation, { remove: [id] });
+  const { response } = await changeMembers(invocation, {
+    request: { remove: [id] },
+    isMade: ({ members }, before) =>
+      members.every((each) => each.id !== memberNamed(id, before)?.id),
+    mayBeMadeByNode: false,
+  });
   const voters = count(response);
   const text = `removed ${id}; ${voters} ${voters === "1 voter" ? "is" : "are"} left`;
   await invocation.output.result({ json: response, text });
@@ -57,12 +66,11 @@ export async function remove(invocation: Invocation, id: string): Promise<ExitCo
 
 /** Makes a learner a voter. */
 export async function promote(invocation: Invocation, id: string): Promise<ExitCode> {
+  const request = { promote: [id] };
+  const isMade = (members: MembersAnswer) => memberNamed(id, members)?.role === "voter";
   const response = invocation.flags.has("wait")
-    ? await waitForPromotion(invocation, {
-      id,
-      request: withExpectedIndex(invocation, { promote: [id] }),
-    })
-    : await change(invocation, { promote: [id] });
+    ? await waitForPromotion(invocation, { id, request: withExpectedIndex(invocation, request) })
+    : (await changeMembers(invocation, { request, isMade, mayBeMadeByNode: false })).response;
   await invocation.output.result({
     json: response,
     text: `${id} votes; ${count(response)} in all`,
@@ -75,74 +83,32 @@ export async function move(invocation: Invocation): Promise<ExitCode> {
   const [id = "", address = ""] = invocation.positionals;
   const url = await parseUrl(invocation, address);
   const request = { move: [{ id, url }] };
-  const isThere = ({ members }: MembersAnswer) =>
-    members.some((member) => member.id === id && member.url === new URL(url).origin);
-  // The node itself may have announced its URL already.
-  const { response } = await changeUnless(invocation, { request, isThere });
+  const isMade = (members: MembersAnswer) => memberNamed(id, members)?.url === new URL(url).origin;
+  const { response } = await changeMembers(invocation, { request, isMade, mayBeMadeByNode: true });
   await invocation.output.result({ json: response, text: `${id} is now at ${url}` });
   return EXIT.ok;
 }
 
-async function change(invocation: Invocation, body: MembersBody): Promise<MembersAnswer> {
-  const request = withExpectedIndex(invocation, body);
-  await using client = connectFor(invocation);
-  return await invocation.output.track(client.changeMembers(request));
-}
-
-/**
- * Makes a change. It also succeeds if the members already are as requested, because a node that
- * joins or moves requests the same change by itself. With --expected-index such a refusal is an
- * error.
- */
-async function changeUnless(
-  invocation: Invocation,
-  { request, isThere }: {
-    readonly request: MembersBody;
-    readonly isThere: (response: MembersAnswer) => boolean;
-  },
-): Promise<{ readonly response: MembersAnswer; readonly isNew: boolean }> {
-  try {
-    return { response: await change(invocation, request), isNew: true };
-  } catch (error) {
-    const mayBeDone = error instanceof KvError && DONE.has(error.code) &&
-      invocation.flags.get("expected-index") === undefined;
-    if (!mayBeDone) throw error;
-    await using client = connectFor(invocation);
-    const response = await client.members();
-    if (!isThere(response)) throw error;
-    return { response, isNew: false };
-  }
-}
-
-/** Refusals that may mean that the change was made already. */
-const DONE: ReadonlySet<string> = new Set([
-  "already_member",
-  "member_not_found",
-  "nothing_to_change",
-]);
-
-/** Adds the expected index of the flags to a change. */
-function withExpectedIndex(invocation: Invocation, body: MembersBody): MembersBody {
-  const expectedIndex = countIn(invocation.flags, "expected-index");
-  return { ...body, ...expectedIndex === undefined ? {} : { expectedIndex } };
-}
-
 async function takeIn(
   invocation: Invocation,
-  { request, url, becomes, isThere }: {
+  { request, url, isThere }: {
     readonly request: MembersBody;
     readonly url: string;
-    readonly becomes: "vote" | "learn";
     /** Whether the member at the URL is as requested. */
-    readonly isThere: (member: MemberJson, response: MembersAnswer) => boolean;
+    readonly isThere: (
+      member: MemberJson,
+      response: MembersAnswer,
+      before: MembersAnswer,
+    ) => boolean;
   },
 ): Promise<ExitCode> {
   const { output, flags } = invocation;
-  const { response, isNew } = await changeUnless(invocation, {
+  const { response, isNew } = await changeMembers(invocation, {
     request,
-    isThere: (response) => {
+    mayBeMadeByNode: true,
+    isMade: (response, before) => {
       const found = memberAt(url, response);
-      return found !== undefined && isThere(found, response);
+      return found !== undefined && isThere(found, response, before);
     },
   });
   const found = memberAt(url, response);
@@ -150,14 +116,14 @@ async function takeIn(
     throw new Error(`Cannot find the new member at ${url}: It has left again`);
   }
   const { id, incarnation } = found;
-  if (flags.has("wait") && becomes === "vote") {
-    const isReplacement = request.replace !== undefined;
-    const after = await waitForPromotion(invocation, { id, request: null, isReplacement });
+  const willVote = found.role !== "learner";
+  if (flags.has("wait") && willVote) {
+    const after = await waitForPromotion(invocation, { id, request: null });
     await output.result({ json: { id, ...after }, text: `${id} votes; ${count(after)} in all` });
     return EXIT.ok;
   }
   const [any = "URL"] = endpointsOf(invocation);
-  const until = becomes === "vote" ? "; it becomes a voter when it has caught up" : " as a learner";
+  const until = willVote ? "; it becomes a voter when it has caught up" : " as a learner";
   const state = found.role === "voter" ? " and a voter" : until;
   const start = `start it with: raftkv serve --join ${any} --listen ${new URL(url).host}`;
   await output.result({

@@ -6,6 +6,7 @@ import type { Invocation } from "../../command.ts";
 import { connectFor, timeoutMsOf } from "../../connect/connection.ts";
 import { EXIT } from "../../exit_code.ts";
 import { CommandFailure } from "../../failures.ts";
+import { memberNamed } from "./member_named.ts";
 
 /**
  * Resolves to the members when `id` is a voter.
@@ -15,37 +16,38 @@ import { CommandFailure } from "../../failures.ts";
  */
 export async function waitForPromotion(
   invocation: Invocation,
-  { id, request, isReplacement = false }: {
+  { id, request }: {
     readonly id: string;
     readonly request: MembersBody | null;
-    readonly isReplacement?: boolean;
   },
 ): Promise<MembersAnswer> {
   const { flags, context: { stderr } } = invocation;
   const limitMs = flags.get("timeout") === undefined ? Infinity : timeoutMsOf(invocation);
   const startMs = performance.now();
-  // The given endpoint may be the member that is replaced, which exits.
-  await using client = connectFor(invocation, { isLong: isReplacement });
+  // The given endpoint may stop meanwhile, as a member that is replaced does.
+  await using client = connectFor(invocation, { isLong: true });
   let shown = "";
   const show = async (line: string) => {
     if (stderr.isTerminal && line !== shown) await stderr.write(`\r\x1b[K${line}`);
     shown = line;
   };
-  for (;;) {
-    const response = request === null ? await client.members() : await promoted(client, request);
-    const role = response.members.find((member) => member.id === id)?.role;
+  for (let isRepeated = false;; isRepeated = true) {
+    const response = request === null
+      ? await client.members()
+      : await promoted(client, { id, request, isRepeated });
+    const member = memberNamed(id, response);
     // A joint configuration still needs a majority of the old voters.
-    if (role === "voter" && !response.joint) {
+    if (member?.role === "voter" && !response.joint) {
       await show("");
       return response;
     }
-    if (role === undefined) {
+    if (member === undefined) {
       throw new CommandFailure(`${id} is no longer a member`, {
         code: "member_not_found",
         exitCode: EXIT.notFound,
       });
     }
-    const progress = await progressOf(client, id);
+    const progress = await progressOf(client, member.id);
     await show(`${id}: ${progress}`);
     if (performance.now() - startMs >= limitMs) {
       await show("");
@@ -57,14 +59,26 @@ export async function waitForPromotion(
   }
 }
 
-async function promoted(client: Kv, request: MembersBody): Promise<MembersAnswer> {
+/** Requests the promotion, and returns the members unless that is refused for good. */
+async function promoted(
+  client: Kv,
+  { id, request, isRepeated }: {
+    readonly id: string;
+    readonly request: MembersBody;
+    readonly isRepeated: boolean;
+  },
+): Promise<MembersAnswer> {
   try {
     return await client.changeMembers(request);
   } catch (error) {
-    const isEarly = error instanceof KvError &&
-      (error.code === "not_caught_up" || error.code === "timeout");
-    if (!isEarly || error.outcome === "unknown") throw error;
-    return await client.members();
+    if (!(error instanceof KvError)) throw error;
+    const isPending = error.code === "not_caught_up" || error.code === "timeout" ||
+      error.outcome === "unknown";
+    if (!isPending && !isRepeated) throw error;
+    const response = await client.members();
+    // An earlier request, or the leader itself, may have promoted it.
+    if (isPending || memberNamed(id, response)?.role === "voter") return response;
+    throw error;
   }
 }
 

@@ -101,6 +101,20 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     kind: "detail that no program can rely on",
+    reason:
+      "The number of requests for the status, each of which advances a fake. A command that " +
+      "waits asks for the members, to go on if its node stops.",
+    tests: {
+      "13c6f511:tests/cli/member_test.ts": [
+        "--wait shows how far a newcomer has come, and ends when it votes",
+      ],
+      "afd0609d:tests/cli/member_test.ts": [
+        "--wait shows how far a newcomer has come, and ends when it votes",
+      ],
+    },
+  },
+  {
+    kind: "detail that no program can rely on",
     reason: "The size of the client's code, which grows with its features.",
     tests: {
       "13c6f511:tests/client/package_test.ts": ["the client is under 97 KB when minified"],

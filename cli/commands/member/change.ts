@@ -1,0 +1,86 @@
+// Makes a change of the members, and finds out what came of it if the response does not tell.
+
+import type { MembersAnswer, MembersBody } from "@raftkv/core/api";
+import { isOtherStore } from "@raftkv/core/identity/internal";
+import { KvError } from "@raftkv/client";
+import type { Invocation } from "../../command.ts";
+import { connectFor, endpointsOf, timeoutMsOf } from "../../connect/connection.ts";
+import { countIn } from "../../parse/units.ts";
+
+/** A change of the members. */
+export interface Change {
+  readonly request: MembersBody;
+  /** Whether the members are as requested. `before` are those from before the request. */
+  readonly isMade: (members: MembersAnswer, before: MembersAnswer) => boolean;
+  /** Whether a node that joins or moves may request the same change by itself. */
+  readonly mayBeMadeByNode: boolean;
+}
+
+/** The members after a change, and whether they differ from those before it. */
+export interface Changed {
+  readonly response: MembersAnswer;
+  readonly isNew: boolean;
+}
+
+/** Refusals that may mean that the change was made already. */
+const MADE_ALREADY: ReadonlySet<string> = new Set([
+  "already_member",
+  "member_not_found",
+  "nothing_to_change",
+]);
+
+const PAUSE_MS = 100;
+
+/**
+ * Makes a change. After an unknown outcome it succeeds if the members show the change. So it does after
+ * a refusal if a node has been faster, unless there is an --expected-index.
+ */
+export async function changeMembers(
+  invocation: Invocation,
+  { request, isMade, mayBeMadeByNode }: Change,
+): Promise<Changed> {
+  const { flags, output } = invocation;
+  const body = withExpectedIndex(invocation, request);
+  await using client = connectFor(invocation);
+  // The asked node may stop or leave, and the others must tell the result.
+  const before = await client.members({ consistency: "stale" });
+  try {
+    return { response: await output.track(client.changeMembers(body)), isNew: true };
+  } catch (error) {
+    if (!(error instanceof KvError)) throw error;
+    const isNew = error.outcome === "unknown" && !isMade(before, before);
+    const mayBeMade = mayBeMadeByNode && flags.get("expected-index") === undefined &&
+      (MADE_ALREADY.has(error.code) || error.outcome === "unknown");
+    const response = isNew || mayBeMade ? await settledMembers(invocation, before) : null;
+    if (response === null || !isMade(response, before)) throw error;
+    return { response, isNew };
+  }
+}
+
+/** Adds the expected index of the flags to a change. */
+export function withExpectedIndex(invocation: Invocation, body: MembersBody): MembersBody {
+  const expectedIndex = countIn(invocation.flags, "expected-index");
+  return { ...body, ...expectedIndex === undefined ? {} : { expectedIndex } };
+}
+
+/** Returns the members once no change is in progress, from any of them; null if none tells in time. */
+async function settledMembers(
+  invocation: Invocation,
+  before: MembersAnswer,
+): Promise<MembersAnswer | null> {
+  const endpoints = [...endpointsOf(invocation), ...before.members.map(({ url }) => url)];
+  const options = { endpoints, isInOrder: true, onAllRefused: () => {} };
+  await using client = connectFor(invocation, options);
+  const endMs = performance.now() + timeoutMsOf(invocation);
+  try {
+    while (performance.now() < endMs) {
+      const response = await client.members();
+      if (isOtherStore(before, response)) return null;
+      if (response.committed && !response.joint) return response;
+      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+    }
+  } catch (error) {
+    if (!(error instanceof KvError)) throw error;
+  }
+  return null;
+}
