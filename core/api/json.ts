@@ -210,7 +210,7 @@ export interface MembersBody extends TypeOf<typeof OPERATIONS.changeMembers.body
    */
   readonly add?: readonly TypeOf<"NewMember">[];
   /**
-   * Voters to replace, each by a new node as soon as that has caught up.
+   * Members whose roles go to new nodes: a voter leaves once that has caught up, a learner at once.
    * @see {@linkcode MemberUrlJson}
    */
   readonly replace?: readonly TypeOf<"MemberUrl">[];

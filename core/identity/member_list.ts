@@ -71,7 +71,10 @@ export function mayBeEmptiedFounder(own: OwnMembership, members: readonly Member
   );
 }
 
-/** Whether a node must stop serving in favour of the members that it has founded a cluster with. */
+/**
+ * Whether a node must stop serving, since members that it has founded a cluster with have a quorum in
+ * another store. That does not show which of the two came first.
+ */
 export function mustYield(own: OwnMembership, list: MemberList): boolean {
   if (areTwoClusters(own, list) || !mayBeEmptiedFounder(own, list.members)) return false;
   // Indexes compare only within one store.

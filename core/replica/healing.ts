@@ -15,7 +15,6 @@ export function healingChange(
   configuration: Configuration,
   successor: Member,
 ): MembershipChange {
-  const { voters, learners, candidates } = configuration;
   const move = missedMoves(configuration, successor);
   const members = configuration.members.map((member) =>
     move.find(({ id }) => id === member.id) ?? member
@@ -25,12 +24,20 @@ export function healingChange(
     ...members.filter(({ url }) => url === successor.url),
     ...members.filter(({ id, url }) => url !== successor.url && hasName(id, name)),
   ].map(({ id }) => id);
+  return { ...succession(configuration, { former, successor }), promote: [], move };
+}
+
+/** Returns the part of a change by which a successor gets the role of some former members. */
+export function succession(
+  { voters, learners, candidates }: Configuration,
+  { former, successor }: { readonly former: readonly NodeId[]; readonly successor: Member },
+): Pick<MembershipChange, "add" | "remove"> {
   const remove = former.filter((id) => learners.includes(id));
   const pending = candidates.find(({ id }) => remove.includes(id));
   const replaces: NodeId | null = former.find((id) => voters.includes(id)) ?? pending?.replaces ??
     null;
   const votes = remove.length === 0 || pending !== undefined || replaces !== null;
-  return { add: [{ ...successor, votes, replaces }], remove, promote: [], move };
+  return { add: [{ ...successor, votes, replaces }], remove };
 }
 
 /**

@@ -43,7 +43,7 @@ export interface JoinRequest extends MembersClientOptions {
   readonly urls: readonly string[];
   /** The URL under which others will reach the node. */
   readonly url: string;
-  /** The voter that the node replaces, or null. */
+  /** The member that the node replaces, or null. */
   readonly replaces: NodeId | null;
   /** Whether it also replaces a member at its own URL, whose directory is lost. */
   readonly heals?: boolean;
@@ -68,12 +68,15 @@ export interface Joined {
  */
 export async function joinCluster(request: JoinRequest): Promise<Joined> {
   const { replaces, url: own } = request;
+  let hasProbed = false;
   return await retry(request, async (url) => {
     const result = await askMembers(url, { ...request, timeoutMs: REQUEST_MS });
     if (result.kind !== "responded") return problemOf(result);
     const { response } = result;
     const hidden = response.members.find((member) => !isDialable(member.url));
     if (hidden !== undefined) return hiddenProblem(hidden);
+    if (!hasProbed) await warnOfUnreachable(response, request);
+    hasProbed = true;
     const isLost = response.members.some((member) =>
       member.url === own && member.incarnation !== undefined && member.id !== replaces
     );
@@ -195,6 +198,24 @@ export async function pauseAfter(
   { host, signal }: MembersClientOptions,
 ): Promise<void> {
   await sleep(host.clock, Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** round), signal);
+}
+
+/**
+ * Warns of the members whose URLs do not lead to them. A leader dials the new node, so a wrong URL of its
+ * own would show only at its next start.
+ */
+async function warnOfUnreachable(response: MembersAnswer, request: JoinRequest): Promise<void> {
+  const others = membersIn(response).filter(({ id, url, incarnation }) =>
+    incarnation !== undefined && id !== request.replaces && url !== request.url
+  );
+  await Promise.all(others.map(async ({ id, url }) => {
+    const result = await askMembers(url, { ...request, timeoutMs: FIND_MS, isStale: true });
+    if ("from" in result && (result.from ?? id) === id) return;
+    const cause = "from" in result ? `${result.from} responds there` : result.reason;
+    const reason = `Its advertised URL ${url} does not lead to it from here (${cause}). If it ` +
+      "runs, check its --advertise and the firewall";
+    request.onEvent({ kind: "peer_down", peer: id, reason });
+  }));
 }
 
 /** Explains a member whose URL is an address to listen on, such as 0.0.0.0. */

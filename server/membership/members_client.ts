@@ -16,7 +16,13 @@ import type { RunAtUrl } from "../service/kv_service.ts";
 
 /** The result of a request; `from` is the id of the node that answered, if it sent one. */
 export type MembersResult =
-  | { readonly kind: "responded"; readonly response: MembersAnswer; readonly from: NodeId | null }
+  | {
+    readonly kind: "responded";
+    readonly response: MembersAnswer;
+    readonly from: NodeId | null;
+    /** The revision of that node, if it sent one. */
+    readonly revision: number | null;
+  }
   | {
     readonly kind: "refused";
     readonly error: FailureBody["error"];
@@ -62,7 +68,7 @@ export async function askMembers(url: string, request: MembersRequest): Promise<
   if (headers.has(STARTING_HEADERS.empty)) return { kind: "empty", reason: "It has no data" };
   const clusterId = headers.get(STARTING_HEADERS.keepsData);
   if (clusterId !== null) return { kind: "keeps_data", clusterId, reason: "It cannot start" };
-  return parseResult(text, parseNodeId(headers.get("raftkv-node") ?? ""));
+  return parseResult(text, headers);
 }
 
 /**
@@ -138,10 +144,14 @@ export function membersIn({ members }: MembersAnswer): readonly Member[] {
 /** Added to the timeout of the request, for the response to arrive. */
 const TRANSFER_MS = 1_000;
 
-function parseResult(text: string, from: NodeId | null): MembersResult {
+function parseResult(text: string, headers: Headers): MembersResult {
+  const from = parseNodeId(headers.get("raftkv-node") ?? "");
+  const revision = Number(headers.get("raftkv-revision")) || null;
   const json = parseJson(text);
   const parsed = MEMBERS.safeParse(json);
-  if (parsed.success) return { kind: "responded", response: parsed.data as MembersAnswer, from };
+  if (parsed.success) {
+    return { kind: "responded", response: parsed.data as MembersAnswer, from, revision };
+  }
   const failure = FAILURE.safeParse(json);
   return failure.success
     ? { kind: "refused", error: failure.data.error as FailureBody["error"], from }

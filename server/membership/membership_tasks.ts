@@ -81,7 +81,7 @@ export interface MembershipTaskOptions extends MembersClientOptions {
   readonly onOtherCluster: (error: unknown) => void;
   /** Called if the cluster has removed the node; may be called again until the node has ended. */
   readonly onRemoved: (error: NotAMemberError) => void;
-  /** Called if the node must yield to the members of its lost directory. */
+  /** Called if the node must yield to members that know it by another directory. */
   readonly onFenced: (fence: Fence) => void;
 }
 

@@ -36,8 +36,23 @@ export function otherDirectoryError(nodeId: string, url: string): NotAMemberErro
   );
 }
 
+/** The facts of a store that a node can show; null for those that it does not know. */
+export interface StoreFacts {
+  readonly storeId: string | null;
+  readonly revision: number | null;
+  readonly members: readonly Member[];
+}
+
+/** The fence of a sole voter that yields to a quorum. Either store may be the one that is wanted. */
+export interface Yielding extends Fence {
+  readonly own: StoreFacts;
+  readonly other: StoreFacts;
+}
+
 /** Returns why a node must not serve, and the ways out. */
-export function explainFence({ kind, witness }: Fence, { id, url }: Member): string {
+export function explainFence(fence: Fence | Yielding, { id, url }: Member): string {
+  if ("own" in fence) return explainYielding(fence, { id, url });
+  const { kind, witness } = fence;
   switch (kind) {
     case "other_directory":
       return `${witness} has the cluster's data and knows ${id} by another data directory. Start ` +
@@ -59,6 +74,23 @@ export function explainFence({ kind, witness }: Fence, { id, url }: Member): str
     default:
       return unreachable(kind);
   }
+}
+
+function explainYielding({ witness, own, other }: Yielding, { id, url }: Member): string {
+  return `There are two stores, and it cannot tell which one you want. This directory has ` +
+    `${
+      describeStore(own)
+    }. ${witness} knows ${id} by another data directory, and has a quorum in ` +
+    `${describeStore(other)}. To keep this store, stop the nodes of the other, run ${RECOVER} on ` +
+    `this directory, and start ${id}. To keep the other, move this directory aside, and start ${id} ` +
+    `on its other directory or on an empty one: raftkv serve --join URL --replaces ${id} ` +
+    `--advertise ${url}. Delete neither store before you are sure (${MANUAL})`;
+}
+
+function describeStore({ storeId, revision, members }: StoreFacts): string {
+  const name = storeId === null ? "a store" : `the store ${storeId}`;
+  const state = revision === null ? "" : ` at revision ${revision}`;
+  return `${name}${state} (members: ${members.map(({ id }) => id).join(", ")})`;
 }
 
 /** Returns why a node must not serve from a directory that was set back, and the ways out. */

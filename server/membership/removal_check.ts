@@ -11,7 +11,7 @@ import {
   standingIn,
 } from "@raftkv/core/identity/internal";
 import type { Member } from "@raftkv/core/raft";
-import type { Fence, Replica } from "@raftkv/core/replica";
+import type { Replica } from "@raftkv/core/replica";
 import type { ProvenIntroduction } from "@raftkv/transport/internal";
 import {
   askMembers,
@@ -24,6 +24,7 @@ import {
   OTHER_STORE,
   otherDirectoryError,
   removedError,
+  type Yielding,
 } from "./not_a_member_error.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import { repeat } from "../host/clock.ts";
@@ -53,8 +54,8 @@ export interface RemovalCheckOptions extends MembersClientOptions {
   readonly onFound: (member: Member) => void;
   /** Called if the node is not a member. */
   readonly onRemoved: (error: NotAMemberError) => void;
-  /** Called if the node must yield to the members of its lost directory. */
-  readonly onFenced: (fence: Fence) => void;
+  /** Called if the node must yield to members that know it by another directory. */
+  readonly onFenced: (fence: Yielding) => void;
 }
 
 /**
@@ -97,8 +98,15 @@ export class RemovalCheck {
   /** Asks an authenticated peer for its quorum if it knows this node by another directory. */
   onIntroduction({ from: witness, url, configuration }: ProvenIntroduction): void {
     if (!mayBeEmptiedFounder(this.#own, configuration.members)) return;
-    this.#ask(url, (list) => {
-      if (mustYield(this.#own, list)) this.#options.onFenced({ kind: "other_directory", witness });
+    this.#ask(url, (list, revision) => {
+      const { replica, service: { storeId }, onFenced } = this.#options;
+      if (!mustYield(this.#own, list)) return;
+      onFenced({
+        kind: "other_directory",
+        witness,
+        own: { storeId, revision: replica.status().revision, members: replica.members },
+        other: { storeId: list.storeId ?? null, revision, members: list.members },
+      });
     });
   }
 
@@ -134,7 +142,7 @@ export class RemovalCheck {
     return this.#doubted.map(({ url }) => url);
   }
 
-  #ask(url: string, onList: (list: MemberList) => void): void {
+  #ask(url: string, onList: (list: MemberList, revision: number | null) => void): void {
     const { replica, transport, signal, onFound } = this.#options;
     if (url === this.#options.url || this.#asking.has(url)) return;
     this.#asking.add(url);
@@ -143,7 +151,7 @@ export class RemovalCheck {
       this.#asking.delete(url);
       if (signal.aborted) return;
       if (isFinal(result)) this.#doubted = this.#doubted.filter(({ id }) => id !== linked?.id);
-      if (result.kind === "responded") onList(memberListIn(result.response));
+      if (result.kind === "responded") onList(memberListIn(result.response), result.revision);
       const from = "from" in result ? result.from : null;
       if (this.#isSearching && from !== null && from !== replica.id) onFound({ id: from, url });
     }, ignoreAbort);

@@ -12,6 +12,7 @@ import {
   type NodeId,
   successorId,
 } from "@raftkv/core/raft";
+import { succession } from "@raftkv/core/internal";
 import { healingChange } from "@raftkv/core/replica";
 import * as z from "zod";
 import { parseNodeId, parseNodeUrl } from "../config/cluster_list.ts";
@@ -84,7 +85,7 @@ const CHANGE_FIELDS = {
   ),
   replace: listOf(
     memberUrl,
-    "Voters to replace: each leaves when the new node at `url` becomes a voter.",
+    "Members whose roles go to new nodes at `url`. A voter leaves when its successor votes, and a learner at once.",
   ),
   remove: listOf(member, "Members to remove."),
   promote: listOf(member, "Learners that become voters."),
@@ -151,7 +152,7 @@ function changeCall(request: Parsed<typeof CHANGE_FIELDS>, host: Host): ClusterC
     confirmMs: timeoutMs,
     audited: { action: "change_members", ...heal === undefined ? change : { heal } },
     respond: async (service) => {
-      const request = { change: withIds(change, service), expectedIndex };
+      const request = withLearnersReplaced(withIds(change, service), { service, expectedIndex });
       const membership = heal === undefined
         ? await service.changeMembership(request, { timeoutMs })
         : await healMember(service, { ...heal, timeoutMs });
@@ -251,6 +252,32 @@ function withIds(
     remove: remove.map(id),
     promote: promote.map(id),
     move: move.map((node) => ({ ...node, id: id(node.id) })),
+  };
+}
+
+/**
+ * Returns a request in which the successor of a learner takes its place at once, as in healing. It holds
+ * only for the present members, since the learner may be promoted meanwhile.
+ */
+function withLearnersReplaced(
+  change: MembershipChange,
+  { service, expectedIndex }: {
+    readonly service: ClusterService;
+    readonly expectedIndex: number | null;
+  },
+): { readonly change: MembershipChange; readonly expectedIndex: number | null } {
+  const { configuration, index } = service.membership();
+  const parts = change.add.map((successor) =>
+    successor.replaces !== null && configuration.learners.includes(successor.replaces)
+      ? succession(configuration, { former: [successor.replaces], successor })
+      : { add: [successor], remove: [] }
+  );
+  const learners = parts.flatMap(({ remove }) => remove);
+  if (learners.length === 0) return { change, expectedIndex };
+  const add = parts.flatMap(({ add }) => add);
+  return {
+    change: { ...change, add, remove: [...change.remove, ...learners] },
+    expectedIndex: Math.min(index, expectedIndex ?? index),
   };
 }
 

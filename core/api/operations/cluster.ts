@@ -122,7 +122,7 @@ export const CLUSTER_OPERATIONS = {
     body: {
       /** Nodes to add; each starts as a learner. */
       add: "NewMember[]?",
-      /** Voters to replace, each by a new node as soon as that has caught up. */
+      /** Members whose roles go to new nodes: a voter leaves once that has caught up, a learner at once. */
       replace: "MemberUrl[]?",
       /** Ids of members to remove. */
       remove: "string[]?",

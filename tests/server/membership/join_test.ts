@@ -308,3 +308,30 @@ Deno.test("the leadership moves to a member and back, through whichever node is 
   assertEquals((await move(second, {})).id, second.nodeId);
   assertEquals((await move(second, { member: "n9" })).error.code, "member_not_found");
 });
+
+Deno.test("the successor of a learner is a learner, and that of a candidate votes", async () => {
+  for (const role of ["learner", "voter"] as const) {
+    await using nodes = new Nodes();
+    const first = await nodes.start("a");
+    const added = await change(first, { add: [{ url: nodes.deadUrl, voter: role === "voter" }] });
+    const former = added.members.find(({ url }) => url === nodes.deadUrl)!.id;
+    const replace = [{ id: former, url: nodes.deadUrl }];
+    const outdated = await change(first, { replace, expectedIndex: added.index - 1 });
+    assertEquals(outdated.error?.code, "configuration_changed");
+    const second = await nodes.join("b", first, { replaces: former });
+    await inRole(first, second, role);
+    const ids = (await members(first)).members.map(({ id }) => id);
+    assertEquals(ids.toSorted(), [first.nodeId, second.nodeId].sort());
+  }
+});
+
+Deno.test("a joining node warns of a member whose advertised URL it cannot reach", async () => {
+  using ports = new Ports();
+  await using nodes = new Nodes();
+  const listen = `127.0.0.1:${ports.numbers[0]}`;
+  const first = await nodes.start("a", { flags: { listen, advertise: nodes.deadUrl } });
+  await nodes.start("b", { flags: { join: `http://${listen}` } });
+  const warning = nodes.events.find(({ kind }) => kind === "peer_down");
+  assert(warning?.kind === "peer_down" && warning.peer === first.nodeId);
+  assert(warning.reason.startsWith(`Its advertised URL ${nodes.deadUrl} does not lead to it`));
+});
