@@ -90,12 +90,12 @@ function silentMembers(
       ...since && { since },
     }];
   }
-  return silent.map(({ id, silentSince: since }) => ({
+  return silent.map(({ id, url, silentSince: since }) => ({
     kind: "member",
     level: "warning",
     problem: `${id} does not respond.`,
     remedy: "Start it, replace it if its disk is lost, or remove it. If it runs, check the " +
-      "network to it.",
+      `network to its advertised URL ${url}.`,
     nodeId: id,
     ...since && { since },
   }));
@@ -115,8 +115,10 @@ function differentContents({ nodes }: ClusterStatusAnswer): readonly Finding[] {
     remedy: difference.hasMajority
       ? `Keep the data directory of ${sides.slice(1).join(", ")}, which may hold the last good ` +
         "copy. Test the memory of the hosts, and then replace the outvoted side."
-      : "No side has a majority, so all keep serving. Save each side with raftkv snapshot save FILE " +
-        "--node URL. Then start the missing voters, or replace the side whose data is wrong.",
+      : "No side has a majority, so all keep serving. Start no missing voter yet: it may copy the " +
+        "wrong side and outvote the sound one. Save each side with raftkv snapshot save FILE --node " +
+        "URL, and find the wrong one by a diff of raftkv export --stale --node URL. Stop its nodes, " +
+        "as with systemctl stop raftkv. Only then start the others, and replace that side.",
   }];
 }
 
@@ -141,7 +143,7 @@ function waitingLearners({ nodes, leaderId }: ClusterStatusAnswer): readonly Fin
   });
 }
 
-function versions({ nodes }: ClusterStatusAnswer): readonly Finding[] {
+function versions({ nodes, clusterVersion = 0 }: ClusterStatusAnswer): readonly Finding[] {
   // A member that has just connected has not reported its version yet.
   const known = nodes.flatMap(({ id, clusterVersionMax: version }) =>
     version === undefined ? [] : [{ id, version }]
@@ -150,8 +152,16 @@ function versions({ nodes }: ClusterStatusAnswer): readonly Finding[] {
   return known.filter(({ version }) => version < newest).map(({ id, version }) => ({
     kind: "version",
     level: "warning",
-    problem: `${id} holds the cluster at version ${version}; other members support ${newest}.`,
-    remedy: "Upgrade it, or restart it without --cluster-version-max.",
+    ...version < clusterVersion
+      ? {
+        problem: `${id} is limited to version ${version}, but the cluster has version ` +
+          `${clusterVersion} already, and cannot go back.`,
+        remedy: "Restart it without --cluster-version-max. A downgrade needs an earlier backup.",
+      }
+      : {
+        problem: `${id} holds the cluster at version ${version}; other members support ${newest}.`,
+        remedy: "Upgrade it, or restart it without --cluster-version-max.",
+      },
   }));
 }
 

@@ -1,6 +1,6 @@
 // What `raftkv health` concludes from the views of several nodes.
 
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import type { HostJson } from "@raftkv/core/api";
 import {
   findingsIn,
@@ -31,7 +31,7 @@ function viewOf(nodeId: string, seen: Seen = {}): Required<Pick<View, "health" |
     const host = { ...HOST, shortOfRoom: fullDisks.includes(id) };
     return {
       id,
-      url: "",
+      url: `http://${id}.test`,
       ...misses.includes(id) ? { reachable: false } : { reachable: true, host },
     };
   });
@@ -55,6 +55,14 @@ Deno.test("a member that another node reaches is not silent: a link is down", ()
   const silent = ["warning: n3 does not respond."];
   assertEquals(problemsIn(n1, viewOf("n2", { misses: ["n3"] })), silent);
   assertEquals(problemsIn(n1, viewOf("n3", { clusterId: "other" })), silent);
+});
+
+Deno.test("a missing link names the URL that is dialled, from either end", () => {
+  const views = [viewOf("n1", { misses: ["n3"] }), viewOf("n2"), viewOf("n3", { misses: ["n1"] })];
+  for (const view of [views[0]!, views[2]!]) {
+    const { remedy } = findingsIn(view, views)[0]!;
+    assertStringIncludes(remedy, "n1 dials the advertised URL http://n3.test.");
+  }
 });
 
 Deno.test("nodes that are cut off advise no recovery, and are critical only if none leads", () => {

@@ -50,6 +50,10 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
   [withHost({ process: { ...HOST.process, residentBytes: 901 } }), /^memory warning .* of memory/],
   [withHost({ process: { ...HOST.process, heapBytes: 81 } }), /^memory warning .* of heap/],
   [withPeer({ clusterVersionMax: 3 }), /^version warning n2 holds the cluster at version 3/],
+  [
+    { ...withPeer({ clusterVersionMax: 3 }), clusterVersion: 4 },
+    /^version warning n2 is limited to version 3, but the cluster has version 4 already/,
+  ],
   [withPeer({ clockSkewMs: -5_000 }), /^clock warning The clock of n1 is 5 s ahead of that of n2/],
   [expiringOn(129), /^certificate warning .*"CN=ca".* expires in 29 d/],
   [expiringOn(101), /^certificate critical .* expires in 24 h/],

@@ -67,7 +67,9 @@ export function findingsIn(view: View, all: readonly View[]): readonly Finding[]
     const seen = running.get(node.id);
     // A learner's wait has a finding of its own.
     if (node.reachable || node.waitsFor !== undefined || seen === undefined) return node;
-    const link = cutLink([status.nodeId, node.id], hasLeader ? "warning" : "critical");
+    const own = status.nodes.find(({ id }) => id === status.nodeId);
+    const ends = [{ id: status.nodeId, url: own?.url }, node] as const;
+    const link = cutLink(ends, hasLeader ? "warning" : "critical");
     links.push({ ...link, ...node.silentSince && { since: node.silentSince } });
     // The skew is from the clock of another node.
     return { ...seen, clockSkewMs: 0 };
@@ -101,12 +103,22 @@ function viewsOfStore(view: View, all: readonly View[]): readonly View[] {
   );
 }
 
-function cutLink(ends: readonly string[], level: Finding["level"]): Finding {
+/** One end of a link, with its advertised URL if the status has it. */
+interface End {
+  readonly id: string;
+  readonly url: string | undefined;
+}
+
+function cutLink([a, b]: readonly [End, End], level: Finding["level"]): Finding {
+  // The member with the smaller id dials.
+  const [dialer, { id, url = "" }] = a.id < b.id ? [a, b] : [b, a];
   return {
     kind: "link",
     level,
-    problem: `The link between ${ends.toSorted().join(" and ")} is down, although both run.`,
-    remedy: "Check the network and the firewall between them, and their logs for a refusal.",
+    problem: `The link between ${dialer.id} and ${id} is down, although both run.`,
+    remedy: `${dialer.id} dials the advertised URL ${url}`.trimEnd() +
+      `. If that does not lead to ${id}, restart it with the right --advertise. Else check the ` +
+      "network and the firewall between them, and their logs for a refusal.",
   };
 }
 

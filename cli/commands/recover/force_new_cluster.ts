@@ -65,8 +65,9 @@ function explain(report: DirectoryReport): string {
     "This member will be the only voter of a new cluster.",
     "Acknowledged writes that this member has not received are lost: those after the end of its log.",
     "Writes in its log that were never acknowledged will take effect.",
-    "Never start the other members of the old cluster with their data again: delete the data, and",
-    "add new nodes. If a majority of the members can still start, do not continue: start them instead.",
+    "Never start the other members of the old cluster with their data again: new clients that reach",
+    "one fail with different_clusters. Move their data aside, and add new nodes.",
+    "If a majority of the members can still start, do not continue: start them instead.",
     "The old files stay in the directory under other names.",
   ].join("\n");
 }
@@ -130,6 +131,8 @@ async function report(
       `${counted(machine.size, "key")} at revision ${machine.revision}; recorded in entry ` +
       `${trace.index} of term ${trace.term}`,
       `the last revision kept is ${lastRevision}; later writes may be gone, even acknowledged ones`,
+      "keep the other old members stopped until their data is moved aside: new clients that reach " +
+      "one fail with different_clusters",
       "old files, which you can delete when you no longer need them:",
       ...kept.map((name) => `  ${name}`),
     ].join("\n"),

@@ -57,7 +57,9 @@ Deno.test("an outvoted node is fenced, and recover still finds its data", async 
   await until("no finding", async () => (await health(n1, "--compare")).code === 0);
   assertMatch(await metrics(), /^raftkv_server_contents_differ 0$/m);
   const where = ["--data", site.path("n3"), "--id", "n3", "--advertise", n3.url];
-  assertEquals((await raftkv(["recover", "--force-new-cluster", "--yes", ...where])).code, 0);
+  const recovery = await raftkv(["recover", "--force-new-cluster", "--yes", ...where]);
+  assertEquals(recovery.code, 0);
+  assertMatch(recovery.stdout, /^keep the other old members stopped .* different_clusters$/m);
   const recovered = await site.start({ data: site.path("n3") });
   assertEquals((await site.connect(recovered).get("balance"))?.value, 100);
 });
@@ -76,6 +78,25 @@ Deno.test("two members that differ both serve, until the third decides", async (
   await health(n1, "--compare");
   await assertRejects(() => n2.finished, StateDivergedError);
   assertEquals((await site.connect(n1).get("balance"))?.value, 100);
+});
+
+Deno.test("the advice in a dispute keeps the sound side, although the leader is wrong", async () => {
+  using ports = new Ports();
+  await using site = new Site();
+  const { n1, n2, n3, startThird } = await startCluster(site, ports);
+  await until("n1 to lead", () => site.connect(n1).moveLeader("n1"));
+  await n3.close();
+  await flipBit(n1);
+  const advice = "Start no missing voter yet";
+  await until("the advice", async () => (await health(n2, "--compare")).stdout.includes(advice));
+  const exported = async ({ url }: RunningNode) =>
+    JSON.parse((await raftkv(["export", "--stale", "--node", url])).stdout).value;
+  assertEquals([await exported(n1), await exported(n2)], [900, 100]);
+  await n1.close();
+  const third = await startThird();
+  for (const node of [n2, third]) {
+    assertEquals((await site.connect(node).get("balance"))?.value, 100);
+  }
 });
 
 Deno.test("a comparison needs the right to snapshots", async () => {
