@@ -12,19 +12,28 @@ const HASHED_ENTRIES = 8;
 /** I13 equal states, I26 revisions. */
 export class EqualStates implements Rule {
   readonly #node: (id: NodeId) => ObservableNode | undefined;
+  readonly #isExcused: () => boolean;
   readonly #hashes = new Map<LogIndex, string>();
   readonly #revisions = new Map<LogIndex, number>();
   readonly #digests = new Map<LogIndex, string>();
   /** Nodes whose machine has a snapshot that they have not taken note of, and where that ends. */
   readonly #ahead = new Map<NodeId, LogIndex>();
 
-  /** Begins with nothing seen. */
-  constructor(node: (id: NodeId) => ObservableNode | undefined) {
+  /**
+   * Begins with nothing seen.
+   *
+   * @param isExcused Returns whether a machine is wrong on purpose by now.
+   */
+  constructor(
+    node: (id: NodeId) => ObservableNode | undefined,
+    isExcused: () => boolean = () => false,
+  ) {
     this.#node = node;
+    this.#isExcused = isExcused;
   }
 
   onCarriedOut(id: NodeId, { index }: Entry): void {
-    if (index % HASHED_ENTRIES !== 0) return;
+    if (index % HASHED_ENTRIES !== 0 || this.#isExcused()) return;
     const hash = this.#node(id)?.stateHash ?? null;
     if (hash === null) return;
     const known = this.#hashes.get(index) ?? hash;
@@ -37,6 +46,7 @@ export class EqualStates implements Rule {
   }
 
   onSnapshot({ id }: ObservableNode, { last: { index }, digest }: SnapshotMeta): void {
+    if (this.#isExcused()) return;
     const known = this.#digests.get(index) ?? digest;
     invariant(
       known === digest,
@@ -47,6 +57,7 @@ export class EqualStates implements Rule {
   }
 
   onInstalled({ id }: ObservableNode, { last: { index }, digest }: SnapshotMeta): void {
+    if (this.#isExcused()) return;
     invariant(
       (this.#digests.get(index) ?? digest) === digest,
       "I13 equal states: a snapshot that is installed is one that was made",
@@ -61,7 +72,7 @@ export class EqualStates implements Rule {
 
   onStepped({ now: { status }, before }: Step): void {
     const { appliedIndex, revision, id } = status;
-    if (appliedIndex < (this.#ahead.get(id) ?? 0)) return;
+    if (appliedIndex < (this.#ahead.get(id) ?? 0) || this.#isExcused()) return;
     this.#ahead.delete(id);
     invariant(
       before === null || revision >= before.status.revision,

@@ -94,12 +94,13 @@ export class InvariantChecker implements NodeObserver {
    * @param timing The nodes' timeouts: the defaults of production, if not given.
    * @param windows The nodes' windows: the defaults of production, if not given.
    * @param statesMayDiffer Whether some machines are wrong on purpose, so that I13 is not asked for.
+   *   A function says that at each event.
    * @param start The end of the snapshot from which the cluster was restored, if it was.
    */
   constructor(
     nodes: () => readonly ObservableNode[],
     { statesMayDiffer = false, timing = DEFAULT_TIMING, windows = DEFAULT_FLOW_CONTROL, start }: {
-      readonly statesMayDiffer?: boolean;
+      readonly statesMayDiffer?: boolean | (() => boolean);
       readonly timing?: RaftTiming;
       readonly windows?: FlowControlOptions;
       readonly start?: LogPosition | undefined;
@@ -122,7 +123,10 @@ export class InvariantChecker implements NodeObserver {
       new ProgressOrder(),
       new ApplyOrder(globalLog),
       new NoGoingBack(globalLog),
-      ...statesMayDiffer ? [] : [new EqualStates(node)],
+      new EqualStates(
+        node,
+        typeof statesMayDiffer === "function" ? statesMayDiffer : () => statesMayDiffer,
+      ),
       new UpToDateVotes(),
       responses,
       new MatchIndex(globalLog, responses, node),

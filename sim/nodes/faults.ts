@@ -242,7 +242,10 @@ export const FAULTS: readonly Fault[] = [
     async cause(site, target) {
       const { durationMs, dice } = target;
       const machines = oneOrAll(site, target);
-      for (const { name, clock } of machines) {
+      site.driftsSinceMs = Math.min(site.driftsSinceMs, site.world.nowMs);
+      for (const machine of machines) {
+        const { name, clock } = machine;
+        site.wrongClocks.add(machine);
         clock.aheadMs = dice.pick([1, -1])! * Math.round(dice.logUniform(1_000, YEAR_MS));
         clock.rate = 1 + dice.between(-DRIFT_MAX, DRIFT_MAX);
         site.world.note(`${name} is ${clock.aheadMs} ms ahead`);
@@ -281,6 +284,7 @@ export async function causeFault(
   const machine = (dice.chance(0.3) ? site.leader : undefined) ?? dice.pick([...site.machines])!;
   const durationMs = dice.logUniform(300, 15_000);
   site.world.note(`fault: ${fault.name} at ${machine.name}, ${Math.round(durationMs)} ms`);
+  site.begun.add(fault.name);
   await fault.cause(site, { machine, durationMs, dice });
 }
 

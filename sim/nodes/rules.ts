@@ -63,6 +63,7 @@ export const MARKS = [
   "a member is replaced",
   "a member is added",
   "a member is removed",
+  "a learner is replaced",
   "a member moves",
   "two members swap their addresses",
   "an address is used again",

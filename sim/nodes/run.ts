@@ -14,6 +14,7 @@ import { type Disaster, DISASTERS } from "./operator/disasters.ts";
 import { BREACHES } from "./operator/breaches.ts";
 import { BULK_PROCEDURES } from "./operator/bulk_changes.ts";
 import { FLIPPED_BIT } from "./operator/flipped_bit.ts";
+import { LOST_LEARNER } from "./operator/learner.ts";
 import { deleteBallast, MAINTENANCE_PROCEDURES } from "./operator/maintenance.ts";
 import { MEMBER_PROCEDURES } from "./operator/members.ts";
 import { MISTAKES } from "./operator/mistakes.ts";
@@ -35,7 +36,14 @@ const PROCEDURES = [
 ];
 
 /** The procedures that need a calm store, in their order. */
-const LAST_PROCEDURES = [FLIPPED_BIT, CLOCK_JUMP, ROTTEN_SNAPSHOT, SLOW_READERS, SMALLER_HOSTS];
+const LAST_PROCEDURES = [
+  FLIPPED_BIT,
+  CLOCK_JUMP,
+  ROTTEN_SNAPSHOT,
+  SLOW_READERS,
+  LOST_LEARNER,
+  SMALLER_HOSTS,
+];
 
 /** All that may happen in a run. */
 export const HAPPENINGS: readonly Happening[] = [
@@ -110,7 +118,7 @@ class Run {
       const after = await readWrittenOnce(job);
       checkRestored(this.#world, { before, after, revision });
       // The backup may be from a time at which the store was full.
-      if (this.#site.plan.faults.includes("quota")) await deleteBallast(job);
+      if (this.#site.begun.has("quota")) await deleteBallast(job);
     });
     await this.#residents.checkFollowing();
     this.#residents.isBusy = false;

@@ -117,6 +117,7 @@ export class Storm {
       if (procedure === undefined || !isStormy() || !site.isSetUp) return;
       if (operator.jobs.size >= JOBS_MAX) return;
       const before = site.store.configurations.committed;
+      site.begun.add(procedure.name);
       await operator.carryOut(procedure.name, procedure.run);
       const hasChanged = site.store.configurations.committed !== before;
       if (hasChanged && isStormy()) await checkMajority(operator, dice);

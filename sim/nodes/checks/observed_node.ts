@@ -23,7 +23,6 @@ import {
   SimulationObservers,
 } from "@raftkv/sim";
 import { DurablePromises, DurableTerms, OneVote } from "@raftkv/sim/internal";
-import type { Plan } from "../plan.ts";
 import type { Machine } from "../site/machine.ts";
 import type { NodeRun } from "../site/node_run.ts";
 import type { Store } from "../site/store.ts";
@@ -59,7 +58,11 @@ export class ObservedNode implements ObservableNode {
   #immediateCount = 0;
 
   constructor(
-    { world, plan, store }: { readonly world: World; readonly plan: Plan; readonly store: Store },
+    { world, begun, store }: {
+      readonly world: World;
+      readonly begun: ReadonlySet<string>;
+      readonly store: Store;
+    },
     { machine, parts, ledger }: Started,
   ) {
     this.id = parts.replica.id;
@@ -72,7 +75,7 @@ export class ObservedNode implements ObservableNode {
     this.#ledger = ledger;
     const timing = timingOf(this.#run.config);
     const start = parts.store.recovered.snapshot?.last;
-    this.#allRules = machine.isStray ? null : store.history.admit(this, { plan, timing, start });
+    this.#allRules = machine.isStray ? null : store.history.admit(this, { begun, timing, start });
   }
 
   get replica(): LoopParts["replica"] | null {

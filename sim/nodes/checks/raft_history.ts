@@ -8,14 +8,14 @@ import {
   type RaftTiming,
 } from "@raftkv/core/raft";
 import { InvariantChecker, type ObservableNode } from "@raftkv/sim";
-import type { Plan } from "../plan.ts";
 
 /** The faults that make a state wrong on purpose. */
 const STATES_MAY_DIFFER = ["lost-state", "flipped-bit"];
 
 /** The circumstances of a node's start. Those of the first node hold for the store. */
 interface Start {
-  readonly plan: Plan;
+  /** The faults of the run that have begun, now and later. */
+  readonly begun: ReadonlySet<string>;
   readonly timing: RaftTiming;
   /** The end of its snapshot, if it has one. */
   readonly start: LogPosition | undefined;
@@ -29,7 +29,7 @@ export class RaftHistory {
   #checker: InvariantChecker | null = null;
 
   /** Takes a process that starts, and returns the checker; null for the clone of a running node. */
-  admit(node: ObservableNode, { plan, timing, start }: Start): InvariantChecker | null {
+  admit(node: ObservableNode, { begun, timing, start }: Start): InvariantChecker | null {
     const former = this.#nodes.find(({ id }) => id === node.id);
     if (former?.status()) return null;
     this.#nodes = [...this.#nodes.filter((each) => each !== former), node];
@@ -37,7 +37,7 @@ export class RaftHistory {
       timing,
       start,
       windows: DEFERRING_FLOW_CONTROL,
-      statesMayDiffer: STATES_MAY_DIFFER.some((name) => plan.faults.includes(name)),
+      statesMayDiffer: () => STATES_MAY_DIFFER.some((name) => begun.has(name)),
     });
   }
 

@@ -15,6 +15,7 @@ import {
   type Workload,
 } from "../workloads/workload.ts";
 import { WORKLOADS } from "../workloads/workloads.ts";
+import { DRIFT_MAX } from "../world/hardware_clock.ts";
 import type { Dice } from "../world/dice.ts";
 import { destinationOf, hasStayedUp } from "./node_checks.ts";
 import { QuietWatch } from "./quiet_watch.ts";
@@ -78,13 +79,15 @@ export class VirtualLoad implements Load {
     this.#site = site;
     this.#name = name;
     this.#dice = world.diceFor(`load ${name}`);
-    const hasWrongClocks = faults.includes("wrong-clock");
-    // A key expires by the clock of its leader, which may run 2 % fast.
-    this.ledger = new Ledger(() => world.nowMs * (hasWrongClocks ? 1.02 : 1));
+    const hasDateJumped = () => site.hasDateJumped;
+    // A key expires by the clock of its leader, which may run fast after a fault.
+    const nowMs = () => world.nowMs + DRIFT_MAX * Math.max(0, world.nowMs - site.driftsSinceMs);
+    this.ledger = new Ledger(nowMs, { hasDateJumped });
     const context = {
       ledger: this.ledger,
-      mayBeFull: faults.includes("quota") || faults.includes("full-disk"),
-      dateErrorMs: hasWrongClocks ? Infinity : 200,
+      mayBeFull: () => site.begun.has("quota") || site.begun.has("full-disk"),
+      dateErrorMs: 200,
+      hasDateJumped,
     };
     this.#workloads = Object.entries(WORKLOADS)
       .filter(([name]) => ALWAYS.includes(name) || faults.includes(name))

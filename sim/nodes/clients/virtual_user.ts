@@ -81,9 +81,9 @@ export class VirtualUser extends User {
   }
 }
 
-/** Ends the run for an error of a program, unless the faults of the run explain it. */
+/** Ends the run for an error of a program, unless a fault that has begun explains it. */
 export function judgeError(
-  { world, plan }: Site,
+  { world, begun }: Site,
   error: unknown,
   { who, rule }: { readonly who: string; readonly rule: Rule },
 ): void {
@@ -94,7 +94,7 @@ export function judgeError(
   }
   const { code, outcome, message } = error;
   world.note(`${who}: ${code}, ${outcome}`);
-  if (isExpected(error) || CAUSES[code]?.some((name) => plan.faults.includes(name))) return;
+  if (isExpected(error) || CAUSES[code]?.some((name) => begun.has(name))) return;
   const isRefusal = code === "unauthenticated" || code === "permission_denied";
   world.fail(isRefusal ? "access" : "exception", `${who}: ${code}: ${message}`);
 }

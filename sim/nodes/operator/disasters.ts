@@ -49,7 +49,7 @@ export const DISASTERS: readonly Disaster[] = [
 
 /** Only their dates say which of two stores came first. */
 function mayMisdateStores({ site }: Job): boolean {
-  return site.plan.faults.includes("wrong-clock");
+  return site.wrongClocks.size > 0;
 }
 
 async function startAnew(job: Job): Promise<number> {

@@ -27,7 +27,7 @@ export const FLIPPED_BIT: Procedure = {
     if (victim === undefined) return;
     if (victim.run!.node!.service.clusterVersion < STATE_VERSIONS.contentHashes) return;
     // The pause after a round grows with its work. A round at full speed restores the shortest one.
-    if (site.plan.faults.includes("slow-cpu")) {
+    if (site.begun.has("slow-cpu")) {
       await victim.run!.node!.service.compareContents({ timeoutMs: FINDING_MS_MAX });
     }
     const others = dice.shuffled(site.members).filter((member) => member !== victim);
@@ -37,7 +37,7 @@ export const FLIPPED_BIT: Procedure = {
     const absent = dice.chance(0.4) ? others.slice(Math.floor(site.members.size / 2)) : [];
     for (const member of absent) await shutDown(job, member);
 
-    site.hasFlippedBit = true;
+    site.begun.add("flipped-bit");
     victim.expectedErrors = ["StateDivergedError", "NotAMemberError"];
     await flipBit(victim);
     if (absent.length > 0) {

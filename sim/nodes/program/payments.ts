@@ -160,7 +160,7 @@ export class Payments implements Load {
 
   #isExpected({ code }: Failure): boolean {
     return UNAVAILABLE.has(code) ||
-      (code === "storage_full" && this.#site.plan.faults.includes("full-disk"));
+      (code === "storage_full" && this.#site.begun.has("full-disk"));
   }
 }
 

@@ -119,6 +119,7 @@ class Run {
   /** Follows "Snapshots" in docs/guides/state-machines.md, after a storm of faults without procedures. */
   async #loseStateAndCorrect(payments: Payments, stormMs: number): Promise<void> {
     const site = this.#site;
+    site.begun.add(LOST_STATE.name);
     payments.hasRefunds = true;
     await new Storm(site, []).run(payments, { name: LOST_STATE.name, stormMs });
     await this.#storm.finish("correction", async (job) => {

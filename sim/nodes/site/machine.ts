@@ -30,6 +30,8 @@ export interface Surroundings {
   readonly world: World;
   readonly network: Network;
   readonly plan: Plan;
+  /** The faults and procedures that have begun. */
+  readonly begun: ReadonlySet<string>;
   readonly application: { start(machine: Machine, options: NodeStart): Promise<StoreNode> };
   /** The settings that all machines share. */
   readonly flags: Flags;
@@ -242,14 +244,14 @@ export class Machine {
   }
 
   #maySkip(reason: string): boolean {
-    const { faults } = this.#site.plan;
+    const { begun } = this.#site;
     return reason.startsWith("Skipped") &&
-      ["small-disk", "full-disk", "damaged-backup"].some((name) => faults.includes(name));
+      ["small-disk", "full-disk", "damaged-backup"].some((name) => begun.has(name));
   }
 
   #isOfDiskFault(message: string): boolean {
     return message.includes(IO_ERROR) ||
-      (message.includes("No space left") && this.#site.plan.faults.includes("full-disk"));
+      (message.includes("No space left") && this.#site.begun.has("full-disk"));
   }
 
   #onExit(run: NodeRun, exit: Exit): void {

@@ -34,8 +34,14 @@ export class Site {
   flags: Flags;
   /** The present store. */
   store: Store;
-  /** Whether a fault has changed the contents of a member. */
-  hasFlippedBit = false;
+  /** The faults and procedures that have begun. Only these excuse a check, and not all of the plan. */
+  readonly begun = new Set<string>();
+  /** The machines whose clocks have been wrong. */
+  readonly wrongClocks = new Set<Machine>();
+  /** The time of the first fault of a clock. */
+  driftsSinceMs = Infinity;
+  /** Whether wrong clocks may have decided the date of the store. */
+  hasDateJumped = false;
   /** The addresses that were given back, and that the member list does not name any more. */
   readonly freeAddresses: string[] = [];
   /** The processes that have run on a stray directory. */
@@ -71,7 +77,7 @@ export class Site {
 
   /** Whether members may have different contents at one index. */
   get mayContentsDiffer(): boolean {
-    return this.hasFlippedBit || this.store.hasTermBegunTwice;
+    return this.begun.has("flipped-bit") || this.store.hasTermBegunTwice;
   }
 
   /** The name of the present store. A later one has another. */
@@ -239,9 +245,18 @@ export class Site {
     new ObservedNode(this, { machine, parts, ledger }).start();
   }
 
+  /** The clocks of half the voters decide the date. In the first versions, that of the leader does. */
+  #mayWrongClocksDecide(): boolean {
+    const version = this.leader?.run?.node?.service.clusterVersion ?? Infinity;
+    const areHalf = ({ configuration }: Machine) =>
+      !!configuration?.voters.length && 2 * this.wrongClocks.size >= configuration.voters.length;
+    return version < STATE_VERSIONS.deadlines || this.machines.values().some(areHalf);
+  }
+
   #observe(): void {
     const passedMs = this.world.nowMs - this.#observedMs;
     this.#observedMs = this.world.nowMs;
+    this.hasDateJumped ||= this.wrongClocks.size > 0 && this.#mayWrongClocksDecide();
     for (const machine of this.machines) {
       const { run } = machine;
       if (run === null) continue;

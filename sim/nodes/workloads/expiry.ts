@@ -18,7 +18,12 @@ export const EXPIRY: Workload = {
       const [name, value, ttlMs] = [draw.word(), draw.scalar(4_096), 1_000 * ttl];
       const isDenoKv = draw.chance(0.5);
       const key = isDenoKv ? storeKeyOf(["expiring", name]) : `data/expiring/${name}`;
-      const change = { key, value, ttlMs: isDenoKv ? ttlMs - dateErrorMs : ttlMs };
+      const change = {
+        key,
+        value,
+        ttlMs: isDenoKv ? ttlMs - dateErrorMs : ttlMs,
+        isDated: isDenoKv,
+      };
       await ledger.write([change], async () => {
         if (!isDenoKv) return (await kv.put(key, value, { ttl })).revision;
         await using database = await user.openKv("data");

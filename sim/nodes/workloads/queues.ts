@@ -22,7 +22,7 @@ export const QUEUES: Workload = {
   rule: "queue",
   users: 3,
   pauseMs: 400,
-  create({ messages = 0, mayBeFull = false, dateErrorMs = 0 }) {
+  create({ messages = 0, mayBeFull = () => false, hasDateJumped = () => false }) {
     const checker = new QueueChecker();
     const isUnfinished = () => checker.acknowledged < messages;
     return {
@@ -43,9 +43,9 @@ export const QUEUES: Workload = {
           const end = waitForEmpty(kv, user);
           await allEnded([end, listen(user, { checker, end, isFaulty: false, aheadMs })]);
         }
-        const failed = await failedIn(kv, { mayHaveExpired: dateErrorMs === Infinity });
+        const failed = await failedIn(kv, { mayHaveExpired: hasDateJumped() });
         if (failed.size > 0) user.options.hit?.("a message uses up its attempts");
-        checker.check(failed, { mayBeFull });
+        checker.check(failed, { mayBeFull: mayBeFull() });
       },
     };
   },

@@ -9,7 +9,7 @@ export const ROLLBACKS: Workload = {
   rule: "backup",
   users: 1,
   pauseMs: 3_000,
-  create: ({ dateErrorMs }) => {
+  create: ({ hasDateJumped = () => false }) => {
     let steps = 0;
     return {
       async step({ kv, draw }) {
@@ -32,8 +32,11 @@ export const ROLLBACKS: Workload = {
         await writeSome();
 
         // Once clocks that were ahead are corrected, the date of a revision is in the future.
-        if (written?.timeMs !== undefined && dateErrorMs !== Infinity) {
-          assert((await kv.revisionAt({ timeMs: written.timeMs })).revision >= revision);
+        try {
+          const timeMs = written?.timeMs;
+          if (timeMs !== undefined) assert((await kv.revisionAt({ timeMs })).revision >= revision);
+        } catch (error) {
+          if (!hasDateJumped()) throw error;
         }
         const { skipped } = await kv.applyRollback(await kv.planRollback({ prefix, to: revision }));
         assertEquals([skipped, await valuesOf(kv, prefix)], [[], before]);

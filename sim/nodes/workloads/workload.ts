@@ -33,10 +33,12 @@ export interface WorkloadContext {
   readonly ledger: Ledger;
   /** The number of messages that must pass the queue. */
   readonly messages?: number;
-  /** Whether the store may reach its quota. */
-  readonly mayBeFull?: boolean;
+  /** Returns whether the store may have been full so far. */
+  readonly mayBeFull?: () => boolean;
   /** The most by which the dates of a majority may be ahead of a user's. */
   readonly dateErrorMs?: number;
+  /** Returns whether the date of the store may have jumped so far, by any amount. */
+  readonly hasDateJumped?: () => boolean;
   /** Issues a client certificate, if the nodes have TLS. */
   readonly certify?: (name: string) => TlsOptions;
 }

@@ -99,6 +99,17 @@ Deno.test("a key may expire after its time, but not before", async () => {
   await assertRejects(() => read(ledger, NOTHING), Error, "is lost");
 });
 
+Deno.test("the ledger lets a key expire early only by its date, and once that has jumped", async () => {
+  for (const isDated of [true, false]) {
+    let hasJumped = false;
+    const ledger = new Ledger(() => 0, { hasDateJumped: () => hasJumped });
+    await ledger.write([{ key, value: 1, ttlMs: 3_600_000, isDated }], answering(2));
+    await assertRejects(() => read(ledger, NOTHING), Error, "is lost");
+    hasJumped = true;
+    assertEquals(await read(ledger, NOTHING).then(() => true, () => false), isDated);
+  }
+});
+
 Deno.test("the ledger fails a key with more versions than writes", async () => {
   const ledger = await written();
   const found = { digest: digestOf("v4"), revision: 4 };

@@ -16,6 +16,8 @@ export interface Change {
   readonly value?: Value;
   /** The shortest time that the key lives; it does not expire if not given. */
   readonly ttlMs?: number;
+  /** Whether it expires by the date of the store, which may jump. */
+  readonly isDated?: boolean;
 }
 
 /** A value as a reader saw it. */
@@ -36,6 +38,7 @@ interface Write {
   /** Null for a deletion. */
   readonly digest: string | null;
   readonly expiresAtMs: number;
+  readonly isDated?: boolean;
   /** The highest revision that a client knew when the write began. */
   readonly after: number;
   /** The revision of the acknowledgement, or the reason why there is none. */
@@ -78,9 +81,11 @@ export class Ledger {
   readonly #histories = new Map<string, KeyHistory>();
   readonly #lastChecks: (() => void)[] = [];
   readonly #nowMs: () => number;
+  readonly #hasDateJumped: () => boolean;
 
-  constructor(nowMs: () => number) {
+  constructor(nowMs: () => number, { hasDateJumped = (): boolean => false } = {}) {
     this.#nowMs = nowMs;
+    this.#hasDateJumped = hasDateJumped;
   }
 
   /** Lets the next write of these changes take effect again, as Deno's own client may. */
@@ -200,12 +205,15 @@ export class Ledger {
   }
 
   /** Notes an open write; returns the function that closes it. */
-  #open({ key, value, ttlMs = Infinity }: Change): (outcome: number | null | "refused") => void {
+  #open(
+    { key, value, ttlMs = Infinity, isDated = false }: Change,
+  ): (outcome: number | null | "refused") => void {
     const history = this.#historyOf(key);
     const { floor } = history;
     const digest = value === undefined ? null : digestOf(value);
     const after = this.revision;
-    const write: Write = { digest, expiresAtMs: this.#nowMs() + ttlMs, after, outcome: "open" };
+    const expiresAtMs = this.#nowMs() + ttlMs;
+    const write: Write = { digest, expiresAtMs, isDated, after, outcome: "open" };
     history.writes.push(write);
     history.versionMax++;
     return (end) => {
@@ -236,8 +244,8 @@ export class Ledger {
   #mayBeGone(key: string, floor: number): boolean {
     const nowMs = this.#nowMs();
     return floor === 0 ||
-      this.#historyOf(key).writes.some(({ digest, expiresAtMs, outcome }) =>
-        (digest === null || expiresAtMs <= nowMs) &&
+      this.#historyOf(key).writes.some(({ digest, expiresAtMs, isDated, outcome }) =>
+        (digest === null || expiresAtMs <= nowMs || (isDated && this.#hasDateJumped())) &&
         (outcome === "open" || (outcome !== "refused" && outcome >= floor))
       );
   }

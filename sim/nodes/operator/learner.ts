@@ -1,0 +1,51 @@
+// A member that never votes loses its disk, and is replaced with `--replaces`.
+
+import type { MemberJson } from "@raftkv/core/api";
+import type { Machine } from "../site/machine.ts";
+import type { Job, Procedure } from "./operator.ts";
+import { giveUp, joinFlags, loseData, remove } from "./repair.ts";
+
+/** The procedure. */
+export const LOST_LEARNER: Procedure = {
+  name: "lost-learner",
+  what: "at the end, a learner is added, loses its data, and is replaced",
+  share: 0.12,
+  async run(job) {
+    const { site, operator, dice } = job;
+    const machine = site.addMachine();
+    await job.retry("the addition of a learner", () =>
+      operator.command(async (kv) => {
+        const { members, index } = await kv.members();
+        const remove = members.filter(({ url }) => url === machine.url).map(({ id }) => id);
+        const add = [{ url: machine.url, voter: false }];
+        await kv.changeMembers({ add, remove, expectedIndex: index });
+      }));
+    const former = await startEmpty(job, machine, {});
+    loseData(job, machine);
+    if (dice.chance(0.5)) machine.address = site.newAddress();
+    const successor = await startEmpty(job, machine, { replaces: former.id });
+    const { members } = await job.members();
+    if (successor.role !== "learner" || members.some(({ id }) => id === former.id)) {
+      site.world.fail("place", `The successor of the learner ${former.id} lacks its role`);
+    }
+    giveUp(job, machine);
+    site.retire(machine);
+    await remove(job, successor.id);
+    site.world.hit("a learner is replaced");
+  },
+};
+
+/** Lets a machine join, and returns its member once the cluster knows its directory. */
+async function startEmpty(
+  job: Job,
+  machine: Machine,
+  flags: { readonly replaces?: string },
+): Promise<MemberJson> {
+  machine.flags = { ...joinFlags(job, machine), ...flags };
+  machine.start();
+  await job.ready(machine);
+  for (;; await job.pause(100, 600)) {
+    const member = (await job.members()).members.find(({ id }) => id === machine.nodeId);
+    if (member?.incarnation !== undefined) return member;
+  }
+}
