@@ -12,7 +12,11 @@ async function runThrough(node: RunningNode, line: string, { isPassed = true } =
   await using gateway = Deno.serve(options, async (request) => {
     if (request.headers.has("upgrade")) return new Response(null, { status: 400 });
     if (!isGone && request.method === "GET") return await node.fetch(request);
-    if (!isGone && isPassed) await (await node.fetch(request)).text();
+    if (!isGone && isPassed) {
+      const response = await node.fetch(request);
+      // A refusal for now, as of a learner that has not caught up, is not the end of the request.
+      if ((await response.clone().json()).error?.retryable) return response;
+    }
     isGone = true;
     return new Response(null, { status: 504 });
   });
@@ -25,7 +29,7 @@ Deno.test("each change is reported as made, by what another member shows", async
   const first = await nodes.start("a");
   const said = async (line: string) => {
     const { code, stdout, stderr } = await runThrough(first, line);
-    assertEquals(code, 0, stderr);
+    assertEquals(code, 0, `${line}: ${stderr}`);
     return stdout;
   };
   const learnerId = async () => (await members(first)).members.find(({ id }) => id !== "n1")!.id;
