@@ -114,7 +114,11 @@ export abstract class NodeService<Result> implements ClusterService {
     return appliedVersionOf(this.#options.machine);
   }
 
-  /** Saves what the next start needs beside the log. The replica has stopped cleanly. */
+  /**
+   * Saves what the next start needs beside the log. The replica has stopped cleanly.
+   *
+   * @throws {LostLogError} if the data directory is gone
+   */
   async saveAtStop(): Promise<void> {}
 
   /** Returns the first parts of the node's list. */

@@ -6,6 +6,7 @@ import type { HostJson } from "@raftkv/core/api";
 import { DecodeError } from "@raftkv/core/codec";
 import { encodeMachineEntry, VERSIONS } from "@raftkv/core/internal";
 import { type StateRestorer, verifiedSlices } from "@raftkv/core/replica";
+import { LostLogError } from "@raftkv/storage";
 import { sleep } from "../host/clock.ts";
 import type { MachineResult } from "../machine/definition.ts";
 import type { AnyProgramMachine } from "../machine/program_machine.ts";
@@ -200,6 +201,7 @@ export class ProgramService extends MachineService<Result> {
       // The store keeps the log after its older snapshot.
       await store.compact(appliedIndex);
     } catch (error) {
+      if (error instanceof LostLogError) throw error;
       this.#reportUnsaved(reasonOf(error));
     }
   }

@@ -1,7 +1,8 @@
 // A node ends when its data directory is deleted or replaced under it.
 
-import { assertNotEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertNotEquals, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";
+import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { LostLogError } from "@raftkv/server";
 import { APPLIED_RECORD_NAME } from "../../../storage/directory/applied_record.ts";
 import { outcomeOf, Site } from "../../../tools/harness/site.ts";
@@ -84,4 +85,24 @@ Deno.test("a snapshot that fails for the missing directory ends the node for tha
   const outcome = outcomeOf(kv.takeSnapshot({ timeoutMs: 1_000 }));
   await assertRejects(() => node.finished, LostLogError);
   assertNotEquals(await outcome, "ok");
+});
+
+Deno.test("a machine that stops without its directory ends for that cause, and reports no bug", async () => {
+  await using site = new Site();
+  const counter = defineStateMachine({
+    initial: () => 0,
+    apply: (count, by: number) => ({ state: count + by, result: null }),
+    query: (count) => count,
+  });
+  const kinds: string[] = [];
+  await using group = await RaftKV.openMachine(counter, {
+    directory: site.path("n1"),
+    onEvent: ({ kind }) => kinds.push(kind),
+  });
+  await group.propose(1);
+  await untilComplete(site.path("n1"));
+  removeAll(site.path("n1"), /./);
+  await group.close();
+  await assertRejects(() => group.node.finished, LostLogError);
+  assertEquals(kinds.includes("internal_error"), false);
 });
