@@ -39,6 +39,8 @@ const CLOSE_MS_MAX = 1_000;
 const IDLE_MS = 500;
 /** The same for a socket that has not opened yet. */
 const HANDSHAKE_MS_MAX = 3_000;
+/** The time after which such a socket is closed although requests keep waiting for it. */
+const OVERDUE_MS = 10_000;
 
 interface PooledSocket {
   socket: Socket | null;
@@ -129,18 +131,21 @@ export class SocketPool {
   #closeWhenIdle(pooled: PooledSocket): void {
     const { timers } = this.#context;
     const { socket } = pooled;
+    let overdueMs = timers.nowMs() + OVERDUE_MS;
     const checkAfter = (delayMs: number) => {
       if (socket === null || socket.isEnded) return;
       pooled.cancelIdleCheck?.();
       pooled.cancelIdleCheck = timers.after(delayMs, () => {
         const leftMs = pooled.usedMs + IDLE_MS - timers.nowMs();
-        if (leftMs > 0 || !socket.isIdle) return checkAfter(leftMs > 0 ? leftMs : IDLE_MS);
+        const isInUse = timers.nowMs() < overdueMs && (leftMs > 0 || !socket.isIdle);
+        if (isInUse) return checkAfter(leftMs > 0 ? leftMs : IDLE_MS);
         pooled.isResting = !socket.isEnded;
         socket.close();
       });
     };
     checkAfter(HANDSHAKE_MS_MAX);
     void socket?.opened.then((isOpen) => {
+      overdueMs = Infinity;
       if (isOpen) checkAfter(IDLE_MS);
       else if (pooled.socket === socket) pooled.cancelIdleCheck?.();
     });

@@ -296,3 +296,31 @@ Deno.test("a watch leaves a socket on which nothing arrives", async () => {
   await time.pass(30_000);
   assert(sockets.length > 1, `${sockets[0]?.frames}`);
 });
+
+Deno.test("a socket that never opens is closed, although requests keep asking for it", async () => {
+  const time = new VirtualTime();
+  const cluster = new FakeCluster(1);
+  const closings: number[] = [];
+  const webSocket = (): SocketLike => {
+    const events = new EventTarget();
+    return {
+      send() {},
+      close() {
+        closings.push(time.nowMs());
+        events.dispatchEvent(new Event("close"));
+      },
+      addEventListener: (type: string, listener: (event: never) => void) =>
+        events.addEventListener(type, listener as EventListener),
+    };
+  };
+  const { urls: endpoints, fetch } = cluster;
+  await using kv = connect({ endpoints, discover: false, timers: time, fetch, webSocket });
+  const readAll = async () => {
+    while (time.nowMs() < 11_000) {
+      void kv.get("a").catch(() => {});
+      await new Promise<void>((resolve) => time.after(200, resolve));
+    }
+  };
+  await time.run(readAll());
+  assertEquals(closings.length, 1);
+});
