@@ -27,6 +27,7 @@
 // - A client that lacks the required TLS or certificate reaches only `/livez` and `/readyz`.
 // - An error of `accept` or of one connection never ends the listener.
 
+import { Reminder } from "@raftkv/core/reminder/internal";
 import { isOutOfFiles } from "@raftkv/storage";
 import { Connections, end } from "./connection.ts";
 import { ConnectionSocket } from "./connection_socket.ts";
@@ -61,7 +62,7 @@ class PortListener implements Listener {
   readonly #accepting: Promise<void>;
   readonly #tls: TlsServer | null;
   readonly #files: OpenFiles | null;
-  #reportedMs = -Infinity;
+  readonly #refusals = new Reminder();
   #isClosing = false;
 
   constructor(options: ListenerOptions) {
@@ -121,10 +122,7 @@ class PortListener implements Listener {
   }
 
   #report(reason: string): void {
-    const { nowMs } = this.#connections;
-    if (nowMs - this.#reportedMs < REPORT_PAUSE_MS) return;
-    this.#reportedMs = nowMs;
-    this.#options.onRefusing?.(reason);
+    if (this.#refusals.isDue(this.#connections.nowMs)) this.#options.onRefusing?.(reason);
   }
 
   async #open({ stream, remoteAddress }: IncomingConnection): Promise<void> {
@@ -274,4 +272,3 @@ const PROBES = /^\/(?:livez|readyz)(?:\/[a-z_]+)?$/;
 
 /** The pause after an error of `accept`, so that one that stays does not take the processor. */
 const ACCEPT_PAUSE_MS = 100;
-const REPORT_PAUSE_MS = 10_000;

@@ -29,6 +29,8 @@ export class LearnerProgressReporter {
   readonly #options: LearnerProgressOptions;
   #role: Role | null = null;
   #isReporting = false;
+  /** The percentages that were reported. Under writes, a node that waits sways between two. */
+  readonly #percents = new Set<number>();
   #percent = -1;
   /** The number of reports in a row at which the node had no leader. */
   #leaderlessCount = 0;
@@ -93,8 +95,9 @@ export class LearnerProgressReporter {
       appliedIndex,
     );
     const percent = commitIndex === 0 ? 0 : Math.floor(100 * appliedIndex / commitIndex);
-    if (percent === this.#percent) return;
     this.#percent = percent;
+    if (this.#percents.has(percent)) return;
+    this.#percents.add(percent);
     onEvent({ kind: "catching_up", appliedIndex, commitIndex });
   }
 }

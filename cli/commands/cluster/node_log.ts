@@ -7,7 +7,7 @@ import { describeReport, LEVELS, type NodeReport } from "./node_report.ts";
 
 const ORDER: readonly LogLevel[] = ["debug", "info", "warn", "error"];
 
-/** Most lines that wait for a slow reader before those about requests are dropped. */
+/** Most lines that wait for a slow reader before those about requests are dropped. Others get twice that. */
 const WAITING_MAX = 10_000;
 
 /** Prints the events of a node as lines with time, level and node, in their order. */
@@ -29,7 +29,7 @@ export class NodeLog {
     const { output, flags, context: { stdout } } = this.#invocation;
     const level = LEVELS[report.event];
     if (ORDER.indexOf(level) < ORDER.indexOf(this.level) && !flags.has("supervised")) return;
-    if (level === "debug" && this.#waiting >= WAITING_MAX) return;
+    if (this.#waiting >= (level === "debug" ? WAITING_MAX : 2 * WAITING_MAX)) return;
     const time = new Date().toISOString();
     const json = { ...report, time, level, node: this.node };
     // A reason may quote a file or another node.

@@ -1,6 +1,7 @@
 // Runs a proxy from its flags to its stop.
 
 import { KvConnectClient } from "@raftkv/client/kv-connect";
+import { Reminder } from "@raftkv/core/reminder/internal";
 import { isLoopback, listenPlain, parseListenAddress, urlOfAddress } from "@raftkv/server/listener";
 import { clientTransport } from "../../connect/client_transport.ts";
 import type { Invocation } from "../../command.ts";
@@ -17,7 +18,6 @@ import { Forwarder } from "./forwarder.ts";
 const TIMEOUT_MS_DEFAULT = 30_000;
 /** The time for current requests at a stop; container engines kill after ten seconds. */
 const DRAIN_MS_MAX = 5_000;
-const NOTE_PAUSE_MS = 10_000;
 
 /**
  * Serves at an address until the program is asked to stop.
@@ -77,10 +77,9 @@ function openerOf(invocation: Invocation, note: (text: string) => void): OpenCli
 }
 
 function throttledNotes({ output }: Invocation): (text: string) => void {
-  let notedMs = -Infinity;
+  const reminder = new Reminder();
   return (text) => {
-    if (performance.now() - notedMs < NOTE_PAUSE_MS) return;
-    notedMs = performance.now();
+    if (!reminder.isDue(performance.now())) return;
     // A closed terminal must not end the proxy.
     output.note(text).catch(() => {});
   };

@@ -7,6 +7,7 @@ import { KvError } from "@raftkv/client";
 import { backoffMs, onAbort } from "@raftkv/client/kv-connect";
 import { toHex } from "@raftkv/core/bytes";
 import { STATUS } from "@raftkv/core/kv-connect";
+import { Reminder } from "@raftkv/core/reminder/internal";
 import type { Connection } from "../connection.ts";
 import type { KvDelivery, KvListenOptions } from "../deno_kv.ts";
 import { decodeKey } from "../key_codec.ts";
@@ -68,6 +69,8 @@ export class Consumer {
   readonly #deliveries: Deliveries;
   readonly #reaper: Reaper;
   #isSignalled = false;
+  /** Whether handlers run without a claim. */
+  #lacksClaim = false;
   /** The number of claims in a row that other consumers have overtaken. */
   #conflicts = 0;
   /** The number of messages that the last claim took, and how many of their size a write takes. */
@@ -84,7 +87,13 @@ export class Consumer {
     if (!Number.isFinite(leaseMs) || leaseMs < LEASE_MS_MIN) {
       throw refusal("leaseMs", `received ${leaseMs}`);
     }
-    const { onError = (error) => console.error("Exception in queue handler", error) } = options;
+    const reminder = new Reminder();
+    const log = (error: unknown) => {
+      // Without a claim, a message uses up no attempt, and fails for as long as the store is full.
+      if (this.#lacksClaim && !reminder.isDue(timers.nowMs())) return;
+      console.error("Exception in queue handler", error);
+    };
+    const { onError = log } = options;
     const stopped = this.#stopped.signal;
     const closing = this.#closed.signal;
     this.#context = context;
@@ -260,8 +269,10 @@ export class Consumer {
     const deliveries = this.#deliveries;
     if (this.#stopped.signal.aborted) return;
     let left = waiting.length;
+    this.#lacksClaim = true;
     for (const each of waiting) deliveries.beginUnclaimed(each, () => left--);
     await this.#until(() => deliveries.running + deliveries.unwritten === 0);
+    this.#lacksClaim = false;
     if (left > 0) await this.#pause.wait(RETRY_MS);
   }
 

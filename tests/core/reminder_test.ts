@@ -1,0 +1,12 @@
+import { assertEquals } from "@std/assert";
+import { Reminder } from "@raftkv/core/reminder/internal";
+
+Deno.test("a trouble that lasts is logged ever more rarely, and at once when it returns", () => {
+  const reminder = new Reminder();
+  const day = Array.from({ length: 86_400 }, (_, second) => second);
+  const logged = day.filter((second) => reminder.isDue(1_000 * second));
+  assertEquals(logged.slice(0, 4), [0, 10, 30, 70]);
+  assertEquals(logged.at(-1)! - logged.at(-2)!, 3_600);
+  const later = [86_700, 86_709, 86_710].map((second) => reminder.isDue(1_000 * second));
+  assertEquals(later, [true, false, true]);
+});
