@@ -15,9 +15,10 @@ export const DAMAGED_DISK: Procedure = {
     const machine = job.take("lose");
     if (!machine?.past.ledger) return;
     machine.cutPower();
-    machine.isDamaged = machine.past.ledger.wasDamaged = true;
+    machine.isDamaged = true;
     const harm = job.dice.pick(HARMS)!;
     const names = harm(machine, job.dice);
+    machine.past.ledger.wasDamaged ||= names.length > 0;
     job.note(`${machine.name}: ${harm.name} in ${names}`);
     const isRepairable = (harm === damageSnapshots && knowsPeers(machine)) || names.length === 0;
     if (!isRepairable) machine.expectedErrors = ["CorruptLogError", "LostLogError"];
