@@ -301,6 +301,25 @@ Deno.test("a backlog that fills the store is still consumed", async () => {
   assertEquals(seen.size, sent);
 });
 
+Deno.test("a handler that keeps failing on a full store is logged rarely", async () => {
+  await using kv = await RaftKV.openKv({ ...PATIENT, settings: { "quota-bytes": 2 ** 24 } });
+  await assertRejects(async () => {
+    for (;;) await kv.enqueue(new Uint8Array(120_000));
+  }, KvError);
+  const { error } = console;
+  const counts = { failed: 0, logged: 0 };
+  console.error = () => counts.logged++;
+  const stop = new AbortController();
+  const listening = kv.listenQueue(() => assert(++counts.failed < 0), { signal: stop.signal });
+  try {
+    await until("many failures", () => counts.failed > 20);
+  } finally {
+    stop.abort();
+    await listening.finally(() => console.error = error);
+  }
+  assert(counts.logged > 0 && counts.logged < 5, JSON.stringify(counts));
+});
+
 Deno.test("a listener without the permission rejects", async () => {
   await using kv = await RaftKV.openKv(PATIENT);
   const error = {

@@ -1,9 +1,11 @@
 // The report that a new member has become a voter.
 
 import { assertEquals, fail } from "@std/assert";
-import { configurationOf, type NodeId } from "@raftkv/core/raft";
+import { configurationOf, type NodeId, type NodeStatus } from "@raftkv/core/raft";
 import { LearnerProgressReporter } from "../../../server/membership/learner_progress.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
+import { until } from "../../../tools/harness/until.ts";
+import { ManualClock } from "../../support/host.ts";
 
 const [N1, N2, N3] = ["n1", "n2", "n3"] as [NodeId, NodeId, NodeId];
 const STRANGER = configurationOf([{ id: N1, url: "http://n1" }]);
@@ -43,4 +45,27 @@ Deno.test("a new member reports its vote only once the old voters are no longer 
   assertEquals(reportsOf([LEARNER, JOINT, VOTER]), ["votes"]);
   assertEquals(reportsOf([JOINT, VOTER]), ["votes"]);
   assertEquals(reportsOf([VOTER, { ...VOTER, votersOutgoing: [N1, N2, N3] }, VOTER]), []);
+});
+
+Deno.test("a member that waits under writes reports each percentage once", async () => {
+  const clock = new ManualClock();
+  const ended = new AbortController();
+  const kinds: string[] = [];
+  let samples = 0;
+  const status = { appliedIndex: 1_000 } as NodeStatus;
+  new LearnerProgressReporter({
+    clock,
+    replica: { id: N2, leaderId: N1, configuration: STRANGER, status: () => status },
+    registeredUrl: () => "http://n2",
+    lacksMemory: () => false,
+    statuses: () => Promise.resolve([{ ...status, commitIndex: 1_000 + samples++ % 2 }]),
+    signal: ended.signal,
+    onEvent: ({ kind }) => kinds.push(kind),
+  }).update();
+  await until("many samples", () => {
+    clock.advance(1_000);
+    return samples > 5;
+  });
+  ended.abort();
+  assertEquals(kinds, ["catching_up", "catching_up"]);
 });
