@@ -118,7 +118,8 @@ function differentContents({ nodes }: ClusterStatusAnswer): readonly Finding[] {
       : "No side has a majority, so all keep serving. Start no missing voter yet: it may copy the " +
         "wrong side and outvote the sound one. Save each side with raftkv snapshot save FILE --node " +
         "URL, and find the wrong one by a diff of raftkv export --stale --node URL. Stop its nodes, " +
-        "as with systemctl stop raftkv. Only then start the others, and replace that side.",
+        "as with systemctl stop raftkv. Only then start the others, and replace that side. " +
+        "If the rest is no majority, run raftkv recover on the sound side.",
   }];
 }
 
