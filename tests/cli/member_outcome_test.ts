@@ -2,6 +2,7 @@
 
 import { assertEquals, assertMatch } from "@std/assert";
 import type { RunningNode } from "@raftkv/server";
+import { until } from "../../tools/harness/until.ts";
 import { HASTY, inRole, members, Nodes } from "../server/membership/joining_nodes.ts";
 import { raftkv, type Ran } from "./fake_surroundings.ts";
 
@@ -35,7 +36,10 @@ Deno.test("each change is reported as made, by what another member shows", async
   const learnerId = async () => (await members(first)).members.find(({ id }) => id !== "n1")!.id;
   assertMatch(await said(`add ${nodes.deadUrl} --learner`), /^added n-\w+ at \S+ as a learner\n/);
   const replaced = await learnerId();
-  assertMatch(await said(`replace ${replaced} ${nodes.deadUrl} --wait`), /^added .* as a learner/);
+  assertMatch(
+    await said(`replace ${replaced} ${nodes.deadUrl} --wait`),
+    /^added .* as a learner, in place of/,
+  );
   const id = await learnerId();
   assertMatch(await said(`move ${id} http://127.0.0.1:1`), /is now at/);
   assertEquals(await said(`remove ${id}`), `removed ${id}; 1 voter is left\n`);
@@ -45,6 +49,15 @@ Deno.test("each change is reported as made, by what another member shows", async
   const second = await nodes.join("b", first, { listen });
   await inRole(first, second, "learner");
   assertEquals(await said(`promote ${second.nodeId}`), `${second.nodeId} votes; 2 voters in all\n`);
+});
+
+Deno.test("a command that waits goes on at the other members", async () => {
+  await using nodes = new Nodes();
+  const first = await nodes.start("a");
+  const adding = runThrough(first, `add ${nodes.deadUrl} --wait`);
+  await until("the new member", async () => (await members(first)).members.length === 2);
+  const second = await nodes.join("b", first, { listen: new URL(nodes.deadUrl).host });
+  assertEquals((await adding).stdout, `${second.nodeId} votes; 2 voters in all\n`);
 });
 
 Deno.test("the outcome stays unknown unless the members have changed as requested", async () => {

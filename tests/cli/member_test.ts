@@ -201,6 +201,13 @@ Deno.test("--wait ends with --timeout, and the newcomer stays a member", async (
   assertEquals(cluster.members.length, 4);
 });
 
+Deno.test("--wait names the quota for which a newcomer waits", async () => {
+  await using cluster = new FakeMembership();
+  const args = ["member", "add", "http://n4.test:8001", "--wait", "--timeout", "3s"];
+  cluster.members.push({ id: "n-0", url: args[2]!, role: "candidate", waitsFor: "quota" });
+  assertMatch((await cluster.run(args)).stderr, /not a voter yet: waiting for a quota that fits/);
+});
+
 Deno.test("what was certainly refused for now is tried again, and nothing else is", async () => {
   await using cluster = new FakeMembership();
   cluster.failures = ["change_in_progress", "no_leader"];

@@ -20,6 +20,8 @@ export interface Change {
 export interface Changed {
   readonly response: MembersAnswer;
   readonly isNew: boolean;
+  /** The URLs for further requests. They include those of the members if the asked node may be gone. */
+  readonly endpoints: readonly string[];
 }
 
 /** Refusals that may mean that the change was made already. */
@@ -41,19 +43,26 @@ export async function changeMembers(
 ): Promise<Changed> {
   const { flags, output } = invocation;
   const body = withExpectedIndex(invocation, request);
+  const given = endpointsOf(invocation);
   await using client = connectFor(invocation);
   // The asked node may stop or leave, and the others must tell the result.
   const before = await client.members({ consistency: "stale" });
   try {
-    return { response: await output.track(client.changeMembers(body)), isNew: true };
+    const response = await output.track(client.changeMembers(body));
+    return { response, isNew: true, endpoints: given };
   } catch (error) {
     if (!(error instanceof KvError)) throw error;
     const isNew = error.outcome === "unknown" && !isMade(before, before);
     const mayBeMade = mayBeMadeByNode && flags.get("expected-index") === undefined &&
       (MADE_ALREADY.has(error.code) || error.outcome === "unknown");
-    const response = isNew || mayBeMade ? await settledMembers(invocation, before) : null;
-    if (response === null || !isMade(response, before)) throw error;
-    return { response, isNew };
+    if (!isNew && !mayBeMade) throw error;
+    const others = error.outcome === "unknown" ? before.members.map(({ url }) => url) : [];
+    const endpoints = [...given, ...others];
+    const response = await settledMembers(invocation, endpoints);
+    if (response === null || isOtherStore(before, response) || !isMade(response, before)) {
+      throw error;
+    }
+    return { response, isNew, endpoints };
   }
 }
 
@@ -63,19 +72,17 @@ export function withExpectedIndex(invocation: Invocation, body: MembersBody): Me
   return { ...body, ...expectedIndex === undefined ? {} : { expectedIndex } };
 }
 
-/** Returns the members once no change is in progress, from any of them; null if none tells in time. */
+/** Returns the members once no change is in progress; null if no node tells in time. */
 async function settledMembers(
   invocation: Invocation,
-  before: MembersAnswer,
+  endpoints: readonly string[],
 ): Promise<MembersAnswer | null> {
-  const endpoints = [...endpointsOf(invocation), ...before.members.map(({ url }) => url)];
   const options = { endpoints, isInOrder: true, onAllRefused: () => {} };
   await using client = connectFor(invocation, options);
   const endMs = performance.now() + timeoutMsOf(invocation);
   try {
     while (performance.now() < endMs) {
       const response = await client.members();
-      if (isOtherStore(before, response)) return null;
       if (response.committed && !response.joint) return response;
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }

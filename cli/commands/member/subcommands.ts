@@ -103,7 +103,7 @@ async function takeIn(
   },
 ): Promise<ExitCode> {
   const { output, flags } = invocation;
-  const { response, isNew } = await changeMembers(invocation, {
+  const { response, isNew, endpoints } = await changeMembers(invocation, {
     request,
     mayBeMadeByNode: true,
     isMade: (response, before) => {
@@ -116,14 +116,23 @@ async function takeIn(
     throw new Error(`Cannot find the new member at ${url}: It has left again`);
   }
   const { id, incarnation } = found;
+  const replaced = request.replace?.[0]?.id;
+  if (!isNew && replaced !== undefined && memberNamed(replaced, response) === undefined) {
+    await output.note(`there is no member ${replaced}, so this command has changed nothing`);
+  }
   const willVote = found.role !== "learner";
   if (flags.has("wait") && willVote) {
-    const after = await waitForPromotion(invocation, { id, request: null });
+    const after = await waitForPromotion(invocation, { id, request: null, endpoints });
     await output.result({ json: { id, ...after }, text: `${id} votes; ${count(after)} in all` });
     return EXIT.ok;
   }
-  const [any = "URL"] = endpointsOf(invocation);
-  const until = willVote ? "; it becomes a voter when it has caught up" : " as a learner";
+  // The asked node may be the learner that has just left.
+  const hasLearnerLeft = replaced !== undefined && !willVote;
+  const voter = response.members.find(({ role }) => role === "voter");
+  const any = (hasLearnerLeft ? voter?.url : endpointsOf(invocation)[0]) ?? "URL";
+  const until = willVote
+    ? "; it becomes a voter when it has caught up"
+    : ` as a learner${hasLearnerLeft ? `, in place of ${replaced}` : ""}`;
   const state = found.role === "voter" ? " and a voter" : until;
   const start = `start it with: raftkv serve --join ${any} --listen ${new URL(url).host}`;
   await output.result({

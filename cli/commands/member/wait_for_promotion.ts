@@ -3,7 +3,7 @@
 import type { MembersAnswer, MembersBody } from "@raftkv/core/api";
 import { type Kv, KvError } from "@raftkv/client";
 import type { Invocation } from "../../command.ts";
-import { connectFor, timeoutMsOf } from "../../connect/connection.ts";
+import { connectFor, endpointsOf, timeoutMsOf } from "../../connect/connection.ts";
 import { EXIT } from "../../exit_code.ts";
 import { CommandFailure } from "../../failures.ts";
 import { memberNamed } from "./member_named.ts";
@@ -16,24 +16,27 @@ import { memberNamed } from "./member_named.ts";
  */
 export async function waitForPromotion(
   invocation: Invocation,
-  { id, request }: {
+  { id, request, endpoints = endpointsOf(invocation) }: {
     readonly id: string;
     readonly request: MembersBody | null;
+    readonly endpoints?: readonly string[];
   },
 ): Promise<MembersAnswer> {
   const { flags, context: { stderr } } = invocation;
   const limitMs = flags.get("timeout") === undefined ? Infinity : timeoutMsOf(invocation);
   const startMs = performance.now();
   // The given endpoint may stop meanwhile, as a member that is replaced does.
-  await using client = connectFor(invocation, { isLong: true });
+  await using client = connectFor(invocation, { isLong: true, endpoints });
+  // The client learns the members from its first response, which must not be that of the change.
+  if (request !== null) await client.members({ consistency: "stale" });
   let shown = "";
   const show = async (line: string) => {
     if (stderr.isTerminal && line !== shown) await stderr.write(`\r\x1b[K${line}`);
     shown = line;
   };
   for (let isRepeated = false;; isRepeated = true) {
-    const response = request === null
-      ? await client.members()
+    const { response, refusal } = request === null
+      ? { response: await client.members(), refusal: undefined }
       : await promoted(client, { id, request, isRepeated });
     const member = memberNamed(id, response);
     // A joint configuration still needs a majority of the old voters.
@@ -47,13 +50,15 @@ export async function waitForPromotion(
         exitCode: EXIT.notFound,
       });
     }
-    const progress = await progressOf(client, member.id);
+    const progress = member.waitsFor === "quota"
+      ? "waiting for a quota that fits the store"
+      : await progressOf(client, member.id);
     await show(`${id}: ${progress}`);
     if (performance.now() - startMs >= limitMs) {
       await show("");
-      throw new CommandFailure(`${id} is not a voter yet: ${progress}; it stays a learner`, {
-        code: "not_caught_up",
-      });
+      const cause = refusal === undefined ? "" : ` (${refusal})`;
+      const message = `${id} is not a voter yet: ${progress}${cause}; it stays a learner`;
+      throw new CommandFailure(message, { code: "not_caught_up" });
     }
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
   }
@@ -67,18 +72,20 @@ async function promoted(
     readonly request: MembersBody;
     readonly isRepeated: boolean;
   },
-): Promise<MembersAnswer> {
+): Promise<{ readonly response: MembersAnswer; readonly refusal?: string }> {
   try {
-    return await client.changeMembers(request);
+    return { response: await client.changeMembers(request) };
   } catch (error) {
     if (!(error instanceof KvError)) throw error;
     const isPending = error.code === "not_caught_up" || error.code === "timeout" ||
       error.outcome === "unknown";
     if (!isPending && !isRepeated) throw error;
-    const response = await client.members();
+    const response = await client.members().catch((failure) => {
+      throw error.outcome === "unknown" ? error : failure;
+    });
     // An earlier request, or the leader itself, may have promoted it.
-    if (isPending || memberNamed(id, response)?.role === "voter") return response;
-    throw error;
+    if (!isPending && memberNamed(id, response)?.role !== "voter") throw error;
+    return { response, refusal: error.message };
   }
 }
 
