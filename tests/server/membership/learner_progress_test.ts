@@ -1,7 +1,7 @@
 // The report that a new member has become a voter.
 
 import { assertEquals, fail } from "@std/assert";
-import { configurationOf, type NodeId, type NodeStatus } from "@raftkv/core/raft";
+import { configurationOf, type LogIndex, type NodeId, type NodeStatus } from "@raftkv/core/raft";
 import { LearnerProgressReporter } from "../../../server/membership/learner_progress.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { until } from "../../../tools/harness/until.ts";
@@ -58,7 +58,8 @@ Deno.test("a member that waits under writes reports each percentage once", async
     replica: { id: N2, leaderId: N1, configuration: STRANGER, status: () => status },
     registeredUrl: () => "http://n2",
     lacksMemory: () => false,
-    statuses: () => Promise.resolve([{ ...status, commitIndex: 1_000 + samples++ % 2 }]),
+    statuses: () =>
+      Promise.resolve([{ ...status, commitIndex: 1_000 + samples++ % 2 as LogIndex }]),
     signal: ended.signal,
     onEvent: ({ kind }) => kinds.push(kind),
   }).update();
