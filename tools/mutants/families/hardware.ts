@@ -73,8 +73,8 @@ export const HARDWARE: readonly Mutant[] = [
     row: "own 328",
     bug: "a node whose disk fails while it stops reports a clean stop",
     file: "server/node/running_node.ts",
-    anchor: "if (!await this.#loop.finish()) {",
-    replacement: "if (await this.#loop.finish() === null) {",
+    anchor: "if (!await this.#loop.finish())",
+    replacement: "if (await this.#loop.finish() === null)",
     killer: {
       harness: "test",
       file: "sim/nodes/failing_disk_test.ts",
