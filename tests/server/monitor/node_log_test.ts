@@ -50,6 +50,11 @@ Deno.test("a slow reader loses debug lines only", async () => {
   assertMatch(lines.at(-1)!, /WARN/);
 });
 
+Deno.test("lines do not pile up behind a stalled reader", async () => {
+  const lines = await linesOf(Array(30_000).fill(LOST));
+  assertEquals(lines.length, 20_000);
+});
+
 Deno.test("the page gives each event its level", () => {
   const rows = rowsOf(PAGE).filter((row) => row.length === 4);
   assert(rows.length > 0);
