@@ -274,7 +274,9 @@ export class Discovery {
     }
     // A client that goes straight to the leader would never see that its proxy leads elsewhere.
     const { proxyUrls } = endpoints;
-    if (!proxyUrls.includes(endpoint)) { for (const url of proxyUrls) void this.check(url); }
+    if (!proxyUrls.includes(endpoint)) {
+      for (const url of proxyUrls) void this.check(url);
+    }
     this.checkOthers();
   }
 
