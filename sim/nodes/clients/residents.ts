@@ -126,12 +126,15 @@ export class Residents {
     const key = `resident/${++this.#count}`;
     const write = { key, startMs: site.world.nowMs };
     user.startsMs.push(write.startMs);
+    // The client decides by the responses that it has got, also if their node has stopped since.
+    const sawUnknownStore = user.seesUnknownStore();
     const result = await orFailure(user.client.put(key, 1));
     const strays = site.straysMetBy(user.program.process);
     if (result instanceof Failure) {
       const askedMs = user.startsMs.findLast((ms) => ms <= write.startMs - STRAY_MEMORY_MS) ?? 0;
       const seesStray = strays.some(({ seenMs }) => !user.hasBegunRight || seenMs > askedMs);
-      if (result.code === "different_clusters" && (seesStray || user.seesUnknownStore())) return;
+      const hasTwoStores = seesStray || sawUnknownStore || user.seesUnknownStore();
+      if (result.code === "different_clusters" && hasTwoStores) return;
       return judgeError(site, result, { who: user.name, rule: "oneStore" });
     }
     site.world.note(`${user.name} put ${key}: ${result.revision}`);
