@@ -15,6 +15,7 @@ export {
   VERSIONS,
 } from "./versions.ts";
 export { writeCostOf } from "./kv/commands/command_traits.ts";
+export { memberNamed } from "./raft/member_name.ts";
 export { succession } from "./replica/healing.ts";
 export { lacksMemory } from "./replica/learner_quota.ts";
 export { freeBytes, lastingBytes, transientBytes } from "./codec/transient_bytes.ts";

@@ -19,6 +19,15 @@ export function hasName(id: string, name: string): boolean {
   return id === name || nameOf(id) === name;
 }
 
+/** Returns the only member with a name, or else the one with that id. */
+export function memberNamed<Named extends { readonly id: string }>(
+  name: string,
+  members: readonly Named[],
+): Named | undefined {
+  const named = members.filter(({ id }) => hasName(id, name));
+  return named.length === 1 ? named[0] : named.find(({ id }) => id === name);
+}
+
 /** Returns a new id with this name. */
 export function successorId(name: string, random: Random): NodeId {
   return `${name}.${Math.floor(random() * 2 ** 32).toString(16).padStart(8, "0")}` as NodeId;

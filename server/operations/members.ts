@@ -3,7 +3,6 @@
 import { ApiError, type LeaderAnswer, type MemberJson, type MembersAnswer } from "@raftkv/core/api";
 import {
   type Configuration,
-  hasName,
   isJoint,
   type Member,
   type MembershipChange,
@@ -12,7 +11,7 @@ import {
   type NodeId,
   successorId,
 } from "@raftkv/core/raft";
-import { succession } from "@raftkv/core/internal";
+import { memberNamed, succession } from "@raftkv/core/internal";
 import { healingChange } from "@raftkv/core/replica";
 import * as z from "zod";
 import { parseNodeId, parseNodeUrl } from "../config/cluster_list.ts";
@@ -283,8 +282,7 @@ function withLearnersReplaced(
 
 /** Returns the id of the only member with a name, or else the name itself. */
 function idOf(name: NodeId, service: ClusterService): NodeId {
-  const [only, other] = service.members().filter(({ id }) => hasName(id, name));
-  return only === undefined || other !== undefined ? name : only.id;
+  return memberNamed(name, service.members())?.id ?? name;
 }
 
 /** Creates an id that no node has ever had: a node under the id of an old one could vote twice. */

@@ -1,6 +1,7 @@
 // The subcommands of `raftkv member`.
 
 import type { MemberJson, MembersAnswer, MembersBody } from "@raftkv/core/api";
+import { memberNamed } from "@raftkv/core/internal";
 import type { Style } from "../../terminal/style.ts";
 import { type Column, tableLines } from "../../terminal/table.ts";
 import type { Invocation } from "../../command.ts";
@@ -8,7 +9,6 @@ import { connectFor, endpointsOf, withScheme } from "../../connect/connection.ts
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError } from "../../failures.ts";
 import { changeMembers, withExpectedIndex } from "./change.ts";
-import { memberNamed } from "./member_named.ts";
 import { waitForPromotion } from "./wait_for_promotion.ts";
 import { counted } from "../../parse/units.ts";
 
@@ -41,7 +41,7 @@ export async function replace(
   const url = await parseUrl(invocation, address);
   const request = { replace: [{ id, url }] };
   const isThere = (member: MemberJson, response: MembersAnswer, before: MembersAnswer) => {
-    const former = memberNamed(id, before);
+    const former = memberNamed(id, before.members);
     const formerId = former?.id ?? id;
     if (member.replaces === formerId) return true;
     const hasLeft = response.members.every((each) => each.id !== formerId);
@@ -55,7 +55,7 @@ export async function remove(invocation: Invocation, id: string): Promise<ExitCo
   const { response } = await changeMembers(invocation, {
     request: { remove: [id] },
     isMade: ({ members }, before) =>
-      members.every((each) => each.id !== memberNamed(id, before)?.id),
+      members.every((each) => each.id !== memberNamed(id, before.members)?.id),
     mayBeMadeByNode: false,
   });
   const voters = count(response);
@@ -67,7 +67,7 @@ export async function remove(invocation: Invocation, id: string): Promise<ExitCo
 /** Makes a learner a voter. */
 export async function promote(invocation: Invocation, id: string): Promise<ExitCode> {
   const request = { promote: [id] };
-  const isMade = (members: MembersAnswer) => memberNamed(id, members)?.role === "voter";
+  const isMade = ({ members }: MembersAnswer) => memberNamed(id, members)?.role === "voter";
   const response = invocation.flags.has("wait")
     ? await waitForPromotion(invocation, { id, request: withExpectedIndex(invocation, request) })
     : (await changeMembers(invocation, { request, isMade, mayBeMadeByNode: false })).response;
@@ -83,7 +83,8 @@ export async function move(invocation: Invocation): Promise<ExitCode> {
   const [id = "", address = ""] = invocation.positionals;
   const url = await parseUrl(invocation, address);
   const request = { move: [{ id, url }] };
-  const isMade = (members: MembersAnswer) => memberNamed(id, members)?.url === new URL(url).origin;
+  const isMade = ({ members }: MembersAnswer) =>
+    memberNamed(id, members)?.url === new URL(url).origin;
   const { response } = await changeMembers(invocation, { request, isMade, mayBeMadeByNode: true });
   await invocation.output.result({ json: response, text: `${id} is now at ${url}` });
   return EXIT.ok;
@@ -117,7 +118,7 @@ async function takeIn(
   }
   const { id, incarnation } = found;
   const replaced = request.replace?.[0]?.id;
-  if (!isNew && replaced !== undefined && memberNamed(replaced, response) === undefined) {
+  if (!isNew && replaced !== undefined && memberNamed(replaced, response.members) === undefined) {
     await output.note(`there is no member ${replaced}, so this command has changed nothing`);
   }
   const willVote = found.role !== "learner";

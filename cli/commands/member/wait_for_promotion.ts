@@ -1,12 +1,12 @@
 // Waits until a member is a voter, and shows its progress.
 
 import type { MembersAnswer, MembersBody } from "@raftkv/core/api";
+import { memberNamed } from "@raftkv/core/internal";
 import { type Kv, KvError } from "@raftkv/client";
 import type { Invocation } from "../../command.ts";
 import { connectFor, endpointsOf, timeoutMsOf } from "../../connect/connection.ts";
 import { EXIT } from "../../exit_code.ts";
 import { CommandFailure } from "../../failures.ts";
-import { memberNamed } from "./member_named.ts";
 
 /**
  * Resolves to the members when `id` is a voter.
@@ -38,7 +38,7 @@ export async function waitForPromotion(
     const { response, refusal } = request === null
       ? { response: await client.members(), refusal: undefined }
       : await promoted(client, { id, request, isRepeated });
-    const member = memberNamed(id, response);
+    const member = memberNamed(id, response.members);
     // A joint configuration still needs a majority of the old voters.
     if (member?.role === "voter" && !response.joint) {
       await show("");
@@ -84,7 +84,7 @@ async function promoted(
       throw error.outcome === "unknown" ? error : failure;
     });
     // An earlier request, or the leader itself, may have promoted it.
-    if (!isPending && memberNamed(id, response)?.role !== "voter") throw error;
+    if (!isPending && memberNamed(id, response.members)?.role !== "voter") throw error;
     return { response, refusal: error.message };
   }
 }
