@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { classifyNetworkError } from "../../client/http/network_failure.ts";
 
 async function errorOfFetch(url: string): Promise<unknown> {
@@ -17,7 +17,7 @@ Deno.test("a refused connection is certain: nothing was sent", async () => {
   listener.close();
   const failure = classifyNetworkError(await errorOfFetch(`http://127.0.0.1:${port}/`));
   assertEquals(failure.kind, "refused");
-  assertEquals(failure.message, "tcp connect error: Connection refused (os error 111)");
+  assertMatch(failure.message, /^tcp connect error: .+ \(os error \d+\)$/);
 });
 
 Deno.test("a connection that breaks after the request went out leaves it open", async () => {

@@ -180,7 +180,7 @@ needs("openssl").test(
     openssl req -new -key root.key -subj /CN=root -out printable.csr \
       -config <(printf '[req]\\ndistinguished_name=req\\nstring_mask=nombstr')
     ca=basicConstraints=CA:TRUE
-    sign $ca -in former.csr -key former.key -days -1 -out former.crt
+    sign $ca -in former.csr -key former.key -days 1 -out former.crt
     sign $ca -in root.csr -key root.key -days 5 -out root.crt
     sign $ca -in printable.csr -key root.key -out printable.crt
     sign $ca -in root.csr -CA former.crt -CAkey former.key -days 9 -out cross.crt
@@ -188,9 +188,10 @@ needs("openssl").test(
       site.files.path,
     );
     const read = (names: string[]) => names.map((name) => site.read(`${name}.crt`)).join("\n");
+    const inTwoDaysMs = Date.now() + 2 * 86_400_000;
     const faultOf = (own: string[], trusted: string[]) =>
-      new CertificateChain({ cert: read(own), ca: read(trusted) }, Date.now())
-        .faultFor(MEMBER, Date.now());
+      new CertificateChain({ cert: read(own), ca: read(trusted) }, inTwoDaysMs)
+        .faultFor(MEMBER, inTwoDaysMs);
     assertEquals(faultOf(["leaf", "cross"], ["former", "root"]), null);
     assertMatch(faultOf(["leaf", "cross"], ["former"])!, /"CN=former" expired/);
     assertMatch(faultOf(["leaf"], ["printable"])!, /"CN=root" .* in another encoding/);
