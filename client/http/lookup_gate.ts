@@ -4,12 +4,12 @@
  * An aborted `fetch` leaves its lookup running, on a thread that the program's files need too, and tells
  * nobody when that ends. So after an abort, the next request to the host runs beside a lookup of the
  * gate's own, and further requests wait for either. The gate never uses the addresses: a proxy may know
- * a name that this machine does not.
+ * a name that this machine does not. Node's timeout for a connection counts as an abort.
  *
  * @module
  */
 
-import { UnansweredLookupError } from "./network_failure.ts";
+import { isConnectTimeout, UnansweredLookupError } from "./network_failure.ts";
 import { onAbort } from "./request_scope.ts";
 import { isDenoOrNode } from "./sending_once.ts";
 
@@ -61,7 +61,7 @@ export class LookupGate {
       try {
         return await (this.#hosts.size === 0 ? send() : this.#pass(new URL(url), signal, send));
       } catch (error) {
-        if (signal.aborted) this.#doubt(new URL(url));
+        if (signal.aborted || isConnectTimeout(error)) this.#doubt(new URL(url));
         throw error;
       }
     };
@@ -80,8 +80,9 @@ export class LookupGate {
       this.#open(url, host, { hasAnswer: true });
       return response;
     } catch (error) {
-      if (!signal.aborted) this.#open(url, host, { hasAnswer: true });
-      else if (host.isLookingUp) throw new UnansweredLookupError(url.hostname, { mayBeSent: true });
+      const mayBeSent = !isConnectTimeout(error);
+      if (mayBeSent && !signal.aborted) this.#open(url, host, { hasAnswer: true });
+      else if (host.isLookingUp) throw new UnansweredLookupError(url.hostname, { mayBeSent });
       throw error;
     }
   }

@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { connect, KvError } from "@raftkv/client";
 import { LookupGate } from "../../client/http/lookup_gate.ts";
+import { UnansweredLookupError } from "../../client/http/network_failure.ts";
 import { FakeCluster } from "./fake_cluster.ts";
 import { VirtualTime } from "./virtual_time.ts";
 
@@ -38,6 +39,23 @@ Deno.test("where threads are few, most lookups have no request beside them", asy
     assertEquals(cluster.arrivals.length, sent);
     lookups.pop()!(false);
   }
+});
+
+Deno.test("Node's timeout for a connection is no answer of DNS", async () => {
+  let sent = 0;
+  const cause = Object.assign(new Error("Timeout"), { code: "UND_ERR_CONNECT_TIMEOUT" });
+  const fetch = new LookupGate(() => new Promise(() => {}), 1).guard(() => {
+    sent++;
+    return Promise.reject(new TypeError("fetch failed", { cause }));
+  });
+  const callers = new AbortController();
+  const request = () => fetch("http://n1.test", { signal: callers.signal });
+  await assertRejects(request, TypeError);
+  const [admitted, ...waiting] = [request(), request(), request()];
+  await assertRejects(() => admitted, UnansweredLookupError);
+  callers.abort();
+  await Promise.allSettled(waiting);
+  assertEquals(sent, 2);
 });
 
 Deno.test("the requests that wait go on as soon as DNS answers", async () => {
