@@ -1,5 +1,7 @@
 // Runs a node in its own process.
 
+import { loadingFlagsOf } from "../../loading_flags.ts";
+import { denoArguments } from "../../own_process.ts";
 import { nodeInvocation } from "../../program.ts";
 
 /** The exit status of a process. */
@@ -45,7 +47,8 @@ export function spawnerOf(script: string): SpawnNode {
     // The nodes inherit the variables.
     const backupDir = Deno.env.get("RAFTKV_BACKUP_DIR");
     const credentialFiles = CREDENTIAL_VARIABLES.flatMap((name) => Deno.env.get(name) || []);
-    const node = { dataDir, backupDir, credentialFiles, args };
+    const loadingFlags = loadingFlagsOf(denoArguments());
+    const node = { dataDir, backupDir, credentialFiles, loadingFlags, args };
     const { executable, args: all } = nodeInvocation(script, node);
     const child = new Deno.Command(executable, {
       args: [...all],

@@ -1,0 +1,39 @@
+// The flags of Deno that decide which modules a program loads. The nodes of `raftkv cluster` get those
+// of their parent. Otherwise they could resolve other versions, refuse a release on its first day, or
+// change the lock file of the project in the working directory.
+
+/** The flags whose value may be the next argument. */
+const WITH_VALUE: readonly string[] = [
+  "-c",
+  "--cert",
+  "--conditions",
+  "--config",
+  "--import-map",
+  "--lock",
+  "--min-dep-age",
+  "--minimum-dependency-age",
+  "--node-modules-linker",
+];
+
+/** The flags that take a value only after an equals sign. */
+const SWITCHES: readonly string[] = [
+  "--cached-only",
+  "--frozen",
+  "--frozen-lockfile",
+  "--no-config",
+  "--no-lock",
+  "--no-npm",
+  "--no-remote",
+  "--node-modules-dir",
+  "--vendor",
+];
+
+/** Returns these flags among Deno's arguments, each with its value as one argument. */
+export function loadingFlagsOf(args: readonly string[]): string[] {
+  return args.flatMap((arg, index) => {
+    const next = args[index + 1];
+    if (WITH_VALUE.includes(arg) && next?.startsWith("-") === false) return [`${arg}=${next}`];
+    const [name = ""] = arg.split("=");
+    return WITH_VALUE.includes(name) || SWITCHES.includes(name) ? [arg] : [];
+  });
+}

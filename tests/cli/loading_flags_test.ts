@@ -1,0 +1,15 @@
+import { assertEquals } from "@std/assert";
+import { loadingFlagsOf } from "../../cli/loading_flags.ts";
+
+Deno.test("nodes get the flags that choose modules, and no permission or debugger", () => {
+  const cases = {
+    "run -A --config a.json --inspect --v8-flags=--a": ["--config=a.json"],
+    "-A --min-dep-age 0 --no-config": ["--min-dep-age=0", "--no-config"],
+    "run --lock --frozen=false --allow-read": ["--lock", "--frozen=false"],
+    "run --vendor run -c a.json --lock": ["--vendor", "-c=a.json", "--lock"],
+    "run --preload a.ts --reload": [],
+  };
+  for (const [line, flags] of Object.entries(cases)) {
+    assertEquals(loadingFlagsOf(line.split(" ")), flags);
+  }
+});
