@@ -64,7 +64,8 @@ export interface CliContext {
   /**
    * Calls `stop` whenever the program is asked to stop; returns a function that ends the listening.
    *
-   * @param options `isServer`: whether SIGHUP is no request to stop if the program runs as a daemon.
+   * @param options `isServer`: whether the program is a server. As a daemon, a server outlives SIGHUP.
+   * It also keeps no debugger open after SIGUSR1.
    */
   onStop(stop: (reason: StopReason) => void, options?: { readonly isServer?: boolean }): () => void;
   /**

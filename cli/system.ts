@@ -3,6 +3,7 @@
 import { spawnerOf } from "./commands/cluster/child.ts";
 import { CommandFailure, reasonOf } from "./failures.ts";
 import { type CliContext, OutputClosed, type Sink, type StopReason } from "./context.ts";
+import { ignoresHangup, isDetached } from "./own_process.ts";
 
 /**
  * Returns the environment of this process.
@@ -25,7 +26,7 @@ export function systemContext(script: string): CliContext {
       const file = await Deno.open(path);
       return { stream: file.readable, sizeBytes: (await file.stat()).size };
     },
-    onStop: stopperOf({ keepsRunning: isHangupIgnored() }),
+    onStop: stopperOf({ keepsRunning: ignoresHangup() ?? hasNoTerminalStream() }),
     runProgram,
     giveUpPermissions,
     spawnNode: spawnerOf(script),
@@ -147,52 +148,40 @@ const STOP_SIGNALS: readonly (readonly [Deno.Signal, StopReason])[] = Deno.build
  */
 function stopperOf({ keepsRunning }: { readonly keepsRunning: boolean }): CliContext["onStop"] {
   return (stop, { isServer = false } = {}) => {
-    const ignoresHangup = keepsRunning || isServer && isDaemon();
+    const outlivesHangup = keepsRunning || isServer && isDaemon();
     const listeners = STOP_SIGNALS.map(([signal, reason]) => {
       // Without a listener, even one that does nothing, the signal would end the process.
-      const listener = () => reason === "hangup" && ignoresHangup || stop(reason);
+      const listener = () => reason === "hangup" && outlivesHangup || stop(reason);
       Deno.addSignalListener(signal, listener);
       return () => Deno.removeSignalListener(signal, listener);
     });
+    if (isServer) listeners.push(closeDebuggers());
     return () => listeners.forEach((unlisten) => unlisten());
   };
 }
 
 /**
- * Whether the program was started to outlive its terminal, as with `nohup`. On Linux a program with
- * all permissions can read whether it ignores SIGHUP. Otherwise it assumes so if no stream is a
- * terminal.
+ * Closes the debugger that Deno opens at SIGUSR1, and returns a function that ends this. Operators send
+ * that signal to make servers reopen their logs, and the debugger asks for no token.
  */
-function isHangupIgnored(): boolean {
-  const [, ignored] = /^SigIgn:\s*([\da-f]+)$/m.exec(processFile("status")) ?? [];
-  return ignored === undefined
-    ? [Deno.stdin, Deno.stdout, Deno.stderr].every((stream) => !stream.isTerminal())
-    : (BigInt(`0x${ignored}`) & 1n) === 1n;
+function closeDebuggers(): () => void {
+  if (Deno.build.os === "windows") return () => {};
+  const close = () => globalThis.process.getBuiltinModule("node:inspector").close();
+  // Deno's own listener may run after this one, and on a busy machine much later.
+  const listener = () => [0, 1_000].forEach((delayMs) => setTimeout(close, delayMs));
+  Deno.addSignalListener("SIGUSR1", listener);
+  return () => Deno.removeSignalListener("SIGUSR1", listener);
 }
 
 /**
- * Whether the program has no controlling terminal, and a device such as /dev/null as its input. There is
- * then nothing to hang up, and SIGHUP means "reload". A node rereads its credentials every second anyway.
+ * Whether the program has a device such as /dev/null as its input, and does not use a terminal, as under
+ * systemd or `nohup`. SIGHUP then does not stop a server. An ignored signal would not show `nohup`:
+ * `deno task` clears it, and so does `deno run` after half a second.
  */
 function isDaemon(): boolean {
-  const stat = processFile("stat");
-  // The name of the program, in parentheses, may contain spaces.
-  const [_state, _parent, _group, _session, terminal] = stat.slice(stat.lastIndexOf(")") + 2).split(
-    " ",
-  );
-  return terminal === "0" && statOf(0)?.isCharacterDevice() === true;
+  return (hasNoTerminalStream() || isDetached()) && statOf(0)?.isCharacterDevice() === true;
 }
 
-/** Returns a file of `/proc/self`; empty if it does not exist or may not be read. */
-function processFile(name: string): string {
-  const hasAll = PERMISSIONS.every((name) =>
-    Deno.permissions.querySync({ name }).state === "granted"
-  );
-  try {
-    return hasAll ? Deno.readTextFileSync(`/proc/self/${name}`) : "";
-  } catch {
-    return "";
-  }
+function hasNoTerminalStream(): boolean {
+  return [Deno.stdin, Deno.stdout, Deno.stderr].every((stream) => !stream.isTerminal());
 }
-
-const PERMISSIONS = ["read", "write", "net", "env", "run", "sys", "ffi"] as const;

@@ -2,21 +2,27 @@
 
 import { assertEquals } from "@std/assert";
 import { nodeInvocation } from "../../cli/program.ts";
+import { CHECKOUT } from "../../tools/harness/checkout.ts";
+import { Shell } from "../../tools/harness/install/shell.ts";
 import { Ports } from "../../tools/harness/ports.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { MAIN } from "../../tools/harness/served_node.ts";
+import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { until } from "../../tools/harness/until.ts";
-import { needs } from "../support/needs.ts";
+import { LINUX, needs } from "../support/needs.ts";
 
-/** Ways to start a node: the signal trap, and the permissions of the node. */
+/** On a terminal, nohup also replaces the input. */
+const NOHUP = "nohup </dev/null";
+
+/** Ways to start a node: the words before its command, and its permissions. */
 const STARTS = [
-  { name: "by nohup", trap: "trap '' HUP; ", mayAll: true, stays: true },
-  { name: "as it is", trap: "", mayAll: true, stays: false },
+  { name: "by nohup", lead: NOHUP, mayAll: true, stays: true },
+  { name: "as it is", lead: "", mayAll: true, stays: false },
   // The node cannot read its ignored signals, only that it has no terminal.
-  { name: "by nohup, with few permissions", trap: "trap '' HUP; ", mayAll: false, stays: true },
+  { name: "by nohup, with few permissions", lead: NOHUP, mayAll: false, stays: true },
 ];
 
-for (const { name, trap, mayAll, stays } of STARTS) {
+for (const { name, lead, mayAll, stays } of STARTS) {
   needs("bash").test(
     `a node started ${name} ${stays ? "outlives" : "ends with"} its terminal`,
     async () => {
@@ -27,7 +33,7 @@ for (const { name, trap, mayAll, stays } of STARTS) {
         ? { executable: Deno.execPath(), args: ["run", "--quiet", "--allow-all", MAIN, ...serve] }
         : nodeInvocation(MAIN, { dataDir: ".", args: serve });
       const line = [executable, ...args].map((word) => `'${word}'`).join(" ");
-      await using node = new Program("bash", ["-c", `${trap}exec ${line}`]);
+      await using node = new Program("bash", ["-c", `exec ${lead} ${line}`]);
       await until("it to lead", () => node.stdout.includes("leads in term"));
       node.signal("SIGHUP");
       if (stays) {
@@ -44,3 +50,32 @@ for (const { name, trap, mayAll, stays } of STARTS) {
     },
   );
 }
+
+needs(LINUX, "script").test(
+  "nohup keeps deno task cluster running after its terminal",
+  async () => {
+    using ports = new Ports();
+    using files = new TemporaryDirectory();
+    const [port] = ports.numbers;
+    const log = files.write("log", "");
+    const start = files.write(
+      "start",
+      `set -m
+    nohup deno task cluster --ports ${port} --data ${files.path}/data >${log} 2>&1 &
+    until grep -q 'is up' ${log} || ! kill -0 $!; do sleep 0.1; done
+    kill -HUP -$!
+    echo "job $!"`,
+    );
+    const [, said] = await new Shell(CHECKOUT).run(`script -qec 'bash ${start}' /dev/null`);
+    const group = -Number(/job (\d+)/.exec(said)![1]);
+    try {
+      for (let request = 0; request < 20; request++) {
+        const init = { method: "PUT", body: '{"value":1}' };
+        const response = await fetch(`http://127.0.0.1:${port}/kv/k`, init);
+        assertEquals(response.status, 200, await response.text());
+      }
+    } finally {
+      Deno.kill(group, "SIGKILL");
+    }
+  },
+);
