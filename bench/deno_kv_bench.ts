@@ -3,6 +3,7 @@
 
 import { openRemote } from "../tools/harness/open_deno_kv.ts";
 import { Cluster } from "../tools/harness/cluster.ts";
+import { DENO_KV_PACKAGE, lockFlagsOf } from "../tools/harness/large_package.ts";
 import { Program } from "../tools/harness/program.ts";
 import { until } from "../tools/harness/until.ts";
 import { TemporaryDirectory } from "../tools/harness/temporary_directory.ts";
@@ -67,6 +68,7 @@ const server = new URL("./deno_kv_sqlite.ts", import.meta.url).href;
 await using single = new Program(Deno.execPath(), [
   "run",
   "--allow-all",
+  ...lockFlagsOf(DENO_KV_PACKAGE),
   server,
   `${directory.path}/kv.sqlite`,
 ]);

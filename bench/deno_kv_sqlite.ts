@@ -2,9 +2,11 @@
 // the backend of `denokv`: it decodes the requests, batches the writes and syncs them.
 
 import { createRequire } from "node:module";
-import "@deno/kv";
+import { DENO_KV_PACKAGE } from "../tools/harness/large_package.ts";
 
-const native = createRequire(import.meta.resolve("@deno/kv"))("./_napi_index.cjs");
+const specifier = `npm:${DENO_KV_PACKAGE}`;
+await import(specifier);
+const native = createRequire(import.meta.resolve(specifier))("./_napi_index.cjs");
 const database = native.open(Deno.args[0], false, false);
 const metadata = {
   version: 3,

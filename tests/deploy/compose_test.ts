@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { cpSync } from "node:fs";
 import { dirname } from "node:path";
-import { validate } from "dockerfile-utils";
+import { callLargePackage } from "../../tools/harness/large_package.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { CHECKOUT, read } from "../../tools/harness/checkout.ts";
 import { readServices } from "./compose_file.ts";
@@ -19,7 +19,8 @@ const FILES = { "raftkv": "compose.yaml", "raftkv-closed": "deploy/compose.yaml"
 const oldFileOf = (project: string) => `deploy/compose-1.29/${project}/compose.yaml`;
 
 Deno.test("Dockerfile is one, without a mistake that a linter knows", () => {
-  assertEquals(validate(read("Dockerfile")), []);
+  const validate = "({ validate }, text) => validate(text)";
+  assertEquals(callLargePackage("dockerfile-utils@0.16.3", validate, read("Dockerfile")), []);
 });
 
 Deno.test("no two services build an image of one name, for Compose builds all at the same time", () => {

@@ -5,7 +5,7 @@ import { posix } from "node:path";
 import { runOrThrow } from "../../../tools/harness/run.ts";
 import { exportsOf } from "../../../tools/tidy/packages.ts";
 import type { Tree } from "../../../tools/tidy/tree.ts";
-import { requireLargePackage } from "../../support/large_package.ts";
+import { requireLargePackage } from "../../../tools/harness/large_package.ts";
 
 export interface Declaration {
   readonly typeParameters?: readonly Declaration[];

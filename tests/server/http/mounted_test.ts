@@ -10,8 +10,8 @@ import { mount } from "hono/mount";
 import { requestId } from "hono/request-id";
 import { secureHeaders } from "hono/secure-headers";
 import { Hono as Hono4 } from "hono-4";
-import { Hono as OtherHono5 } from "hono-5.0.0";
 import { connect, type EmbeddedKv, openKv, RaftKV } from "@raftkv/raftkv";
+import { requireLargePackage } from "../../../tools/harness/large_package.ts";
 import { listenPlain } from "@raftkv/server/listener";
 import { listenerHandler } from "../../../server/http/adapter.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
@@ -27,6 +27,8 @@ import { runOrThrow } from "../../../tools/harness/run.ts";
 import { until } from "../../../tools/harness/until.ts";
 
 /** The apps whose `route` mounts the app. */
+const OtherHono5: typeof Hono = requireLargePackage("hono@5.0.0", "dist/index.js").Hono;
+
 const ROUTED = ["Hono 5", "another copy of Hono 5", "Hono 4"] as const;
 /** The ways in which the app gets the request itself. */
 const DIRECT = [...ROUTED, "node.handler"] as const;
@@ -38,7 +40,7 @@ type Way = typeof WAYS[number];
 
 function outerAppOf(way: Way): Hono {
   if (way === "Hono 4" || way === "app.mount") return new Hono4() as unknown as Hono;
-  return way === "another copy of Hono 5" ? new OtherHono5() as unknown as Hono : new Hono();
+  return way === "another copy of Hono 5" ? new OtherHono5() : new Hono();
 }
 
 function mountIn(app: Hono, way: Way, { node }: EmbeddedKv): void {

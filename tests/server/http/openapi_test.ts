@@ -1,8 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
-import { Validator } from "@seriousme/openapi-schema-validator";
 import { type FailureCode, FAILURES, type OperationName, specOf } from "@raftkv/core/api";
 import serverPackage from "../../../server/deno.json" with { type: "json" };
 import { createApp } from "../../../server/http/app.ts";
+import { callLargePackage } from "../../../tools/harness/large_package.ts";
 import { failuresOf, type OpenApiDocument } from "../../../server/openapi/document.ts";
 import { ROUTES } from "../../../server/operations/routes.ts";
 import { sampleRequest } from "../sample_requests.ts";
@@ -27,9 +27,11 @@ const NOT_DOCUMENTED = ["/openapi.json", "/reference", "/*"];
 /** Pages, and the single health checks, which belong to etcd's API. */
 const OF_OTHERS = /^\/(ui\/|playground|(livez|readyz)\/)/;
 
-Deno.test("the document is valid OpenAPI 3.1", async () => {
-  const result = await new Validator().validate({ ...structuredClone(DOCUMENT) });
-  assertEquals([result.valid, result.errors], [true, undefined]);
+Deno.test("the document is valid OpenAPI 3.1", () => {
+  const validate = "({ Validator }, document) => new Validator().validate(document)";
+  assertEquals(callLargePackage("@seriousme/openapi-schema-validator@2.11.0", validate, DOCUMENT), {
+    valid: true,
+  });
   assertEquals(DOCUMENT.openapi, "3.1.1");
   assertEquals(DOCUMENT.info.version, serverPackage.version);
 });

@@ -1,20 +1,19 @@
 // Programs of their own, with Deno's client and with the npm package on Node.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { DENO_KV_PACKAGE, installLargePackage } from "../../../tools/harness/large_package.ts";
 import { Site } from "../../../tools/harness/site.ts";
 import { Program } from "../../../tools/harness/program.ts";
 import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
 import { needs } from "../../support/needs.ts";
-// Brings the package into the cache, from which Node loads it.
-import "@deno/kv";
 
 const IN_DENO = `
 using kv = await Deno.openKv(Deno.args[0]);
 await kv.atomic().set(["user"], { name: "Zoë" }).mutate({ type: "sum", key: ["big"], value: 2n }).commit();`;
 
 const IN_NODE = `
-const [path, url] = process.argv.slice(1);
-const { openKv } = await import(path);
+import { openKv } from "@deno/kv";
+const url = process.argv[1];
 for (const version of [1, 2, 3]) {
   const kv = await openKv(url, { supportedVersions: [version] });
   await kv.atomic().check(await kv.get(["user"])).sum(["visits"], 1n).delete(["none"]).commit();
@@ -34,13 +33,14 @@ needs("node").test(
     const { auth } = site.connect(node, { token: site.root, tls: { ca: site.read("ca.crt") } });
     await auth.putRole("app", { read: ["deno/app/"], write: ["deno/app/"] });
     const { token } = await auth.createToken("app", { roles: ["app"] });
+    installLargePackage(DENO_KV_PACKAGE, site.files.path);
     const run = async (program: string, args: string[]) => {
       const env = {
         DENO_KV_ACCESS_TOKEN: token,
         DENO_CERT: site.path("ca.crt"),
         NODE_EXTRA_CA_CERTS: site.path("ca.crt"),
       };
-      await using running = new Program(program, args, { env });
+      await using running = new Program(program, args, { env, cwd: site.files.path });
       await running.ended;
       return running.stdout + running.stderr;
     };
@@ -58,7 +58,6 @@ needs("node").test(
       "--input-type=module",
       "--eval",
       IN_NODE,
-      import.meta.resolve("@deno/kv"),
       `${node.url}/deno/app`,
     ]);
     assertStringIncludes(
@@ -70,8 +69,8 @@ needs("node").test(
 );
 
 const EXCHANGE_IN_NODE = `
-const [path, url] = process.argv.slice(1);
-const kv = await (await import(path)).openKv(url, { accessToken: "any" });
+import { openKv } from "@deno/kv";
+const kv = await openKv(process.argv[1], { accessToken: "any" });
 console.log((await kv.get(["deno"])).value);
 await kv.set(["node"], [Buffer.of(1), Int16Array.of(-2), new Error("No", { cause: 3 })]);
 console.log((await kv.get(["node"])).value[0]);
@@ -82,8 +81,9 @@ needs("node").test("Deno and Node read each other's dates, buffers and errors", 
   const { url } = await site.start({ data: ":memory:" });
   using kv = await openRemote(url);
   await kv.set(["deno"], [new Date(0), undefined, Uint8Array.of(1)]);
-  const args = ["--input-type=module", "--eval", EXCHANGE_IN_NODE, import.meta.resolve("@deno/kv")];
-  await using node = new Program("node", [...args, url]);
+  installLargePackage(DENO_KV_PACKAGE, site.files.path);
+  const args = ["--input-type=module", "--eval", EXCHANGE_IN_NODE, url];
+  await using node = new Program("node", args, { cwd: site.files.path });
   await node.ended;
   assertEquals(
     node.stdout,

@@ -6,7 +6,7 @@ import { TemporaryDirectory } from "../../../../tools/harness/temporary_director
 import { until } from "../../../../tools/harness/until.ts";
 import { NODE_CLIENT } from "../../../support/etcd/grpc.ts";
 import { Servers } from "../../../support/etcd/servers.ts";
-import { installLargePackage } from "../../../support/large_package.ts";
+import { installLargePackage } from "../../../../tools/harness/large_package.ts";
 import { needs, probe } from "../../../support/needs.ts";
 import { outputOf, whyFailing } from "./output.ts";
 import { call, compactAndRestart, startWithShortHistory } from "./restarts.ts";
