@@ -11,6 +11,13 @@ COPY . .
 RUN ["deno", "run", "--allow-all", "tools/bundle.ts"]
 
 FROM deno
+# These replace the labels of Deno's image. A release fills in the empty ones.
+LABEL org.opencontainers.image.title="RaftKV" \
+    org.opencontainers.image.description="A strongly consistent, replicated key-value store" \
+    org.opencontainers.image.version="0.1.0" \
+    org.opencontainers.image.licenses="MIT" \
+    org.opencontainers.image.source="" \
+    org.opencontainers.image.url=""
 COPY --from=build /src/dist/raftkv.js /raftkv.js
 COPY --from=build /src/dist/licenses.txt /licenses.txt
 # A new volume takes the owner of the directory that it is mounted over.

@@ -1,16 +1,13 @@
-// Releases all packages on JSR, each after those that it imports: `deno task release`.
+// Prepares a release, checks it, and publishes its packages on JSR: `deno task release`.
 //
 // To make a release:
 //
-// 1. Set the version in each package's deno.json, the root's `imports`, package.json,
-//    core/api/release.ts and docs/index.md. For the first release, also replace "not published" in
-//    the READMEs and the manual by the lines for JSR in tools/harness/install/ways.ts.
-// 2. Run `deno install --frozen=false`, and the tasks `build pages`, `stress long`, `stress
-//    mutants` and `stress endurance --minutes 30`. Commit the result.
-// 3. Set `JSR_URL` to the registry's URL, and run this task. It tests everything with the real
-//    `@std`, and publishes only with `--publish`. `--resume` continues an interrupted release.
-// 4. Run `deno task build npm` and `npm publish`. `deno task build archives` writes the binaries.
-// 5. Add the commit and its cluster version to tests/compat/release.ts, and run `deno task record`.
+// 1. Describe it in the changelog under "Unreleased". Run the tasks `stress long`, `stress mutants`
+//    and `stress endurance --minutes 30`.
+// 2. Run `deno task release --prepare 1.2.3`, read the changes, and commit them.
+// 3. Push the commit and the tag `v1.2.3`. .github/workflows/release.yml tests and publishes
+//    everything. If it breaks off, run it again. Do not move the tag once a package is on JSR.
+// 4. Add the commit and its cluster version to tests/compat/release.ts, and run `deno task record`.
 //    Move the names in tests/compat/promised/unreleased/ to the release's folder, and list its
 //    flags there in command_lines.txt. Failing tests then ask for the remaining records.
 //
@@ -25,28 +22,35 @@ import project from "../deno.json" with { type: "json" };
 import { scratchDirectory } from "./build_step.ts";
 import { PAGES } from "./page/build.ts";
 import { readModule } from "./page/page_module.ts";
+import { copyCheckout } from "./release/copy.ts";
 import { type Package, planRelease } from "./release/plan.ts";
+import { changesFor, requirePrepared } from "./release/prepare.ts";
 import { readTree } from "./tidy/tree.ts";
 import { readFlags, usageError } from "./usage_error.ts";
 
 const ROOT = new URL("../", import.meta.url);
-const HELP = `deno task release [flags]
+const HELP = `deno task release --prepare VERSION
 
-Checks that the built pages are up to date, runs the tests with the standard library
-from JSR, and checks all packages. Publishes nothing without --publish.
+Writes the version into all files, heads the changelog with it, removes the notices
+that nothing is published, and builds the pages. Commit that, and push the tag.
+
+deno task release [flags]
+
+The tag's workflow runs this. It checks that the release is prepared, runs the tests
+with the standard library from JSR, and checks all packages.
 
 --publish       publish them
 --resume        continue a release that broke off: skip the packages that it has published
 --allow-dirty   accept changes that are not committed
---no-check      skip the checks before the first upload, and the type check
+--no-check      skip the built pages, the tests and the type check
 
 JSR_URL is the URL of the registry, and must be set.
 JSR_TOKEN is a token for it; without one, Deno asks you to sign in.`;
 
-const UNTRACKED = ["coverage", "data", "dist", "node_modules", "pki"];
 const PASSED = ["allow-dirty", "no-check"] as const;
 
 const flags = parseArgs(Deno.args, {
+  string: ["prepare"],
   boolean: ["help", "publish", "resume", ...PASSED],
   alias: { help: "h" },
   unknown: (flag) => usageError("release", `Cannot take ${flag}`),
@@ -57,7 +61,16 @@ if (flags.help) {
   Deno.exit(0);
 }
 
-const packages = readFlags("release", () => planRelease(readTree(ROOT)));
+const tree = readTree(ROOT);
+if (flags.prepare !== undefined) {
+  await prepare(flags.prepare);
+  Deno.exit(0);
+}
+
+const packages = readFlags("release", () => {
+  requirePrepared(tree);
+  return planRelease(tree);
+});
 const base = URL.parse((Deno.env.get("JSR_URL") ?? "").replace(/\/?$/, "/")) ??
   usageError("release", "Cannot release: Set JSR_URL to the URL of the registry");
 const token = Deno.env.get("JSR_TOKEN");
@@ -65,9 +78,9 @@ const token = Deno.env.get("JSR_TOKEN");
 const missing: Package[] = [];
 for (const each of packages) if (!await isPublished(each)) missing.push(each);
 const existing = packages.filter((each) => !missing.includes(each)).map(labelOf).join(", ");
-if (missing.length === 0) fail("Cannot release: This version exists of every package; raise it");
-if (existing !== "" && !flags.resume) {
-  fail(`Cannot release: Found ${existing}; raise the version, or continue with --resume`);
+if (existing !== "") {
+  if (flags.resume) console.log(`Skipping ${existing}`);
+  else fail(`Cannot release: Found ${existing}; raise the version, or continue with --resume`);
 }
 
 // A version cannot be taken back, so all packages must pass before the first is published.
@@ -87,6 +100,13 @@ for (const each of missing) {
   console.log(`${flags.publish ? "Published" : "Would publish"} ${labelOf(each)}`);
 }
 
+async function prepare(version: string): Promise<void> {
+  const changes = readFlags("release", () => changesFor(tree, version));
+  for (const [path, text] of changes) Deno.writeTextFileSync(new URL(path, ROOT), text);
+  if (!await deno(["task", "--quiet", "build", "pages"], ROOT)) fail("Cannot build the pages");
+  console.log(`Prepared ${version}. Read and commit the changes, and push the tag v${version}`);
+}
+
 async function checkPages(): Promise<void> {
   for (const [name, build] of PAGES) {
     if (isDeepStrictEqual(await readModule(name), await build())) continue;
@@ -96,7 +116,8 @@ async function checkPages(): Promise<void> {
 
 /** Runs the tests with what users of JSR get: the real `@std`, and no lock file. */
 async function testWithoutStandIns(): Promise<void> {
-  const copy = copyCheckout(UNTRACKED);
+  const copy = scratchDirectory();
+  copyCheckout(copy, { hasHistory: true });
   const config = { ...project, links: undefined, lock: false };
   Deno.writeTextFileSync(join(copy, "deno.json"), JSON.stringify(config));
   await deno(["fmt", "--quiet", "deno.json"], copy);
@@ -104,14 +125,6 @@ async function testWithoutStandIns(): Promise<void> {
     if (await deno(["task", task], copy)) continue;
     fail(`Cannot release: deno task ${task} fails with the standard library from JSR`);
   }
-}
-
-function copyCheckout(skipped: readonly string[]): string {
-  const copy = scratchDirectory();
-  for (const { name } of Deno.readDirSync(ROOT)) {
-    if (!skipped.includes(name)) cpSync(new URL(name, ROOT), join(copy, name), { recursive: true });
-  }
-  return copy;
 }
 
 async function isPublished({ name, version }: Package): Promise<boolean> {
@@ -136,7 +149,8 @@ function publish({ folder }: Package, more: readonly string[]): Promise<boolean>
 
 /** Gives the root package a README of its own: the links of the repository's break in a registry. */
 function copyRootPackage(): string {
-  const copy = copyCheckout([...UNTRACKED, ".git"]);
+  const copy = scratchDirectory();
+  copyCheckout(copy, { hasHistory: false });
   cpSync(new URL("release/README.md", import.meta.url), join(copy, "README.md"));
   return copy;
 }

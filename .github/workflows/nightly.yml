@@ -19,7 +19,7 @@ jobs:
       fail-fast: false
       matrix:
         task: [sim, sim --nodes, sim --machine]
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
@@ -30,7 +30,7 @@ jobs:
       - run: deno task ${{ matrix.task }} --quiet --minutes 30 --from "$((GITHUB_RUN_NUMBER * 100000))"
 
   mutants:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
       - uses: actions/checkout@v5
@@ -40,7 +40,7 @@ jobs:
       - run: deno task stress mutants --tenth today
 
   lasting:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 240
     steps:
       - uses: actions/checkout@v5
@@ -50,7 +50,7 @@ jobs:
       - run: sudo env "PATH=$PATH" deno task stress lasting --repetitions 300
 
   newest-deno:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 45
     env:
       DENO_VERSION: vx.x.x
@@ -64,7 +64,7 @@ jobs:
         run: deno task test:only tests/runtime
 
   real-std:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v5

@@ -90,6 +90,8 @@ async function follow(
     case "ENV":
       built.env = { ...built.env, ...Object.fromEntries(words.map(assignmentIn)) };
       return;
+    case "LABEL":
+      return;
     case "USER":
       built.user = words[0] ?? "";
       return;

@@ -84,11 +84,12 @@ needs("npm").test(
     home.write("raftkv/deno.json", JSON.stringify({ ...project, tasks }));
     const release = (first: string) =>
       home.run("cd raftkv", first, "! deno task release --publish 2>&1");
+    const prepare = `deno task release --prepare ${project.version}`;
     assertStringIncludes(
-      await release("echo >> web/dashboard/icon.svg"),
+      await release(`${prepare} && echo >> web/dashboard/icon.svg`),
       "dashboard is out of date",
     );
-    const output = await release("deno task build pages");
+    const output = await release(prepare);
     assertStringIncludes(output, `${jsr.url}@std/fs/`);
     assertStringIncludes(output, "deno task test:system fails");
     assertEquals(jsr.published, []);

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { planRelease } from "../../tools/release/plan.ts";
+import { changesFor, requirePrepared } from "../../tools/release/prepare.ts";
 import { readTree } from "../../tools/tidy/tree.ts";
 
 const TREE = readTree(new URL("../../", import.meta.url));
@@ -29,4 +30,49 @@ Deno.test("all packages have one version, and are pinned to it", () => {
     assertThrows(() => planRelease(changed(path, { version: "0.0.1" })), RangeError, "found 0.0.1");
   }
   assertThrows(() => planRelease(changed("deno.json", { imports: {} })), RangeError, "the import");
+});
+
+/** The tree before a release, whichever was the last. */
+const UNRELEASED: ReadonlyMap<string, string> = new Map([
+  ...TREE,
+  ["CHANGELOG.md", "# Changelog\n\n## Unreleased\n\nNew.\n\n## 0.0.1\n\nOld.\n"],
+  ["sim/README.md", "# Sim\n\nIt is not\npublished yet.\nUse a clone.\n\nInstall it.\n"],
+]);
+const PREPARED = new Map([...UNRELEASED, ...changesFor(UNRELEASED, "98.7.6")]);
+
+Deno.test("a prepared release states its version everywhere, and stays as it is", () => {
+  requirePrepared(PREPARED);
+  assertEquals(planRelease(PREPARED).at(-1)?.version, "98.7.6");
+  const { version } = JSON.parse(TREE.get("deno.json")!);
+  const stale = [...PREPARED].filter(([path, text]) =>
+    !path.startsWith("tests/") &&
+    text.split("\n").some((line) =>
+      /raftkv|version|RELEASE/.test(line) && line.match(/\d+(?:\.\d+)+/g)?.includes(version)
+    )
+  );
+  assertEquals(stale.map(([path]) => path), []);
+  assertEquals(PREPARED.get("sim/README.md"), "# Sim\n\nInstall it.\n");
+  assertEquals(PREPARED.get("CHANGELOG.md")?.match(/^## .*/gm), ["## 98.7.6", "## 0.0.1"]);
+  assertEquals(changesFor(PREPARED, "98.7.6").size, 0);
+});
+
+Deno.test("a release that calls itself unpublished or unreleased is refused", () => {
+  for (const path of ["sim/README.md", "CHANGELOG.md"]) {
+    const tree = new Map(PREPARED).set(path, UNRELEASED.get(path)!);
+    assertThrows(() => requirePrepared(tree), RangeError, path);
+  }
+});
+
+Deno.test("a release needs a version that is well formed, not lower, and described", () => {
+  const refusals = {
+    "v99.0.0": "such as",
+    "": "such as",
+    "98.7.5": "lower",
+    "100.0.0": "Unreleased",
+  };
+  for (const [version, reason] of Object.entries(refusals)) {
+    assertThrows(() => changesFor(PREPARED, version), RangeError, reason);
+  }
+  const next = new Map(PREPARED).set("CHANGELOG.md", "## Unreleased\n\n## 98.7.6\n");
+  assertThrows(() => changesFor(next, "98.7.6"), RangeError, "earlier release");
 });

@@ -27,6 +27,16 @@ Deno.test("the workflows call tasks that exist, with the Deno of the image", () 
   }
 });
 
+Deno.test("the workflows name the versions of their runners", () => {
+  for (const path of WORKFLOWS) assertEquals(read(path).match(/\w+-latest/g), null, path);
+});
+
+Deno.test("each job that builds a release switches to the real @std first", () => {
+  const jobs = read(".github/workflows/release.yml").split("    steps:\n");
+  const builds = jobs.flatMap((job) => /(?:task|docker) build \S+/.exec(job) ?? []);
+  assertEquals(builds, ["task build real-std", "task build real-std"]);
+});
+
 needs("curl").test(
   "the smoke test passes with the bundle, and fails with a program that only exits",
   async () => {

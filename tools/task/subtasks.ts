@@ -28,6 +28,10 @@ export const SUBTASKS = {
     ],
     npm: ["Write the npm packages into dist/npm", "run -A tools/npm.ts"],
     pages: ["Build the dashboard and the playground that nodes serve", "run -A tools/page.ts"],
+    "real-std": [
+      "Replace the stand-ins for @std by JSR's packages, in deno.json and deno.lock",
+      "run -A tools/real_std.ts",
+    ],
     reference: ["Generate docs/reference.md", "run -A tools/reference.ts"],
   },
   stress: {

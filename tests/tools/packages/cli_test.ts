@@ -10,6 +10,8 @@ import { LocalJsr } from "../../../tools/harness/install/local_jsr.ts";
 import { Shell } from "../../../tools/harness/install/shell.ts";
 import { runOrThrow } from "../../../tools/harness/run.ts";
 import { Site } from "../../../tools/harness/site.ts";
+import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { copyCheckout } from "../../../tools/release/copy.ts";
 import { needs } from "../../support/needs.ts";
 
 const ROOT = new URL("../../../", import.meta.url);
@@ -35,7 +37,17 @@ needs("sh", "tar").test(
         assertEquals(packages, ["/deno.json"], `${name} contains another package`);
         const readme = await (await fetch(`${jsr.url}@raftkv/${name}/${version}/README.md`)).text();
         assert(readme.startsWith(`# @raftkv/${name}\n`), `${name} has no README of its own`);
+        assert(!readme.includes("not published"), name);
       }
+
+      assertEquals((await shell.run("deno run -A jsr:@raftkv/cli version"))[0], 1);
+      await new Shell(home, { ...env, NPM_CONFIG_MIN_RELEASE_AGE: "0" })
+        .useCluster("deno run -qA jsr:@raftkv/cli");
+      // Only there can a program read the flags of Deno.
+      if (Deno.build.os === "linux") {
+        await shell.useCluster("deno run -qA --minimum-dependency-age=0 jsr:@raftkv/cli");
+      }
+      jsr.passDay();
 
       for (const name of ["jsr:@raftkv/cli", "jsr:@raftkv/cli/main"]) {
         const said = await shell.run(`deno run --quiet -A ${name} version`);
@@ -60,7 +72,11 @@ needs("sh", "tar").test(
 
       await Deno.writeTextFile(`${home}/client.ts`, CLIENT);
       assertEquals((await shell.run("deno add jsr:@raftkv/client"))[0], 0);
+      const locked = await Deno.readTextFile(`${home}/deno.lock`);
       await shell.useCluster("bin/raftkv", async (url) => {
+        if (Deno.build.os === "linux") {
+          assertEquals(await Deno.readTextFile(`${home}/deno.lock`), locked);
+        }
         assertEquals(await shell.run(`deno run --quiet -A client.ts ${url}`), [0, "b\n"]);
       });
     } finally {
@@ -68,6 +84,24 @@ needs("sh", "tar").test(
     }
   },
 );
+
+needs("sh", "tar").test("the builds of a release take @std from JSR", async () => {
+  await using jsr = new LocalJsr();
+  using copy = new TemporaryDirectory();
+  copyCheckout(copy.path, { hasHistory: false });
+  const shell = new Shell(copy.path, { JSR_URL: jsr.url });
+  const read = (name: string) => Deno.readTextFileSync(`${copy.path}/${name}`);
+  const config = read("deno.json");
+  await using empty = new LocalJsr();
+  const [codeWithoutStd] = await shell.run(`env JSR_URL=${empty.url} deno task build real-std`);
+  assertEquals([codeWithoutStd, read("deno.json")], [1, config]);
+  jsr.addLinks();
+  const [code, said] = await shell.run(
+    "sh -c 'deno task build real-std && deno task build bundle'",
+  );
+  assertEquals(code, 0, said);
+  assertStringIncludes(read("dist/raftkv.js"), `${jsr.url}@std/fs/`);
+});
 
 needs("sh").test(
   "the bundle has licence notices, and starts a cluster from any folder",
@@ -122,7 +156,7 @@ async function assertNotices(folder: string): Promise<void> {
   }
 }
 
-/** A release is dry by default, continues where it broke off, and is never made twice. */
+/** A release is dry by default, continues where it broke off, and uploads no package twice. */
 async function releaseInTwoAttempts(jsr: LocalJsr): Promise<void> {
   async function expect(flags: string, [code, text]: readonly [number, string]): Promise<void> {
     // `deno task check packages` makes the checks.
@@ -137,7 +171,7 @@ async function releaseInTwoAttempts(jsr: LocalJsr): Promise<void> {
   jsr.refused = null;
   await expect("--publish", [1, "Found @raftkv/core@"]);
   await expect("--publish --resume", [0, "Published @raftkv/raftkv@"]);
-  await expect("--publish --resume", [1, "This version exists"]);
+  await expect("--publish --resume", [0, "Skipping @raftkv/core@"]);
   assertEquals(jsr.published, [...new Set(jsr.published)]);
 }
 

@@ -49,6 +49,7 @@ export class Project implements AsyncDisposable {
   async release(): Promise<void> {
     const [code, said] = await this.#jsr.release("--publish --no-check");
     assertEquals(code, 0, said);
+    this.#jsr.passDay();
   }
 
   /** Adds the newest versions of packages with `deno add`. */

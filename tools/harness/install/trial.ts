@@ -30,6 +30,7 @@ export async function buildSources(): Promise<Sources> {
     jsr.release("--publish --no-check"),
   ]);
   for (const [code, said] of results) assertEquals(code, 0, said);
+  jsr.passDay();
   const kept = stack.move();
   return { env: { REPO, JSR_URL: jsr.url }, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }
