@@ -25,8 +25,8 @@ export const txnCommand: Command = {
     "operation as a line of JSON.",
     'A comparison has a "key" (or "prefix"), a "target" (value, version, create, mod, lease, ' +
     'count), a "result" (=, !=, <, >) and a "value". An operation is one of {"get": …}, ' +
-    '{"put": …}, {"delete": …}, {"range": …}, {"increment": …} and {"txn": …}. docs/http.md ' +
-    "describes their fields.",
+    '{"put": …}, {"delete": …}, {"range": …}, {"increment": …} and {"txn": …}. The page ' +
+    "/reference of any node describes their fields.",
   ],
   examples: [
     { line: "raftkv txn claim.json", meaning: "Run the transaction in a file" },

@@ -116,7 +116,7 @@ function LastBackup(
   { backups, level }: Judged & { readonly backups: ClusterStatusAnswer["backups"] },
 ): JSX.Element {
   const { last, intervalMs = 0, failures = [] } = backups ?? {};
-  const note = backups === undefined ? "set --backup-dir" : [
+  const note = backups === undefined ? "set RAFTKV_BACKUP_DIR" : [
     last && `on ${last.nodeId}`,
     `every ${duration(intervalMs)}`,
     failures.length > 0 && `${counted(failures.length, "node")} failed`,
