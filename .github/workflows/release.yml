@@ -62,6 +62,7 @@ jobs:
       - name: Fill the draft of the release
         run: |
           awk '/^## / { sections++; next } sections == 1' CHANGELOG.md > dist/notes.md
+          echo "The container image is $IMAGE:${GITHUB_REF_NAME#v}." >> dist/notes.md
           gh release view "$GITHUB_REF_NAME" > /dev/null ||
             gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file dist/notes.md
           test "$(gh release view "$GITHUB_REF_NAME" --json isDraft --jq .isDraft)" = true

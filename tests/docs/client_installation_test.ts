@@ -1,4 +1,4 @@
-// The client in a program outside of the repository, as docs/index.md installs it.
+// The client in a program outside of the repository, as docs/installation.md installs it.
 
 import { assert, assertEquals } from "@std/assert";
 import { CHECKOUT, readBlocks } from "../../tools/harness/checkout.ts";
@@ -7,7 +7,7 @@ import { run, runOrThrow } from "../../tools/harness/run.ts";
 Deno.test("a program elsewhere uses the client of the repository, with its types", async () => {
   const directory = await Deno.makeTempDir({ prefix: "raftkv_client_" });
   try {
-    const config = readBlocks("docs/index.md").find((text) => text.includes('"links"'));
+    const config = readBlocks("docs/installation.md").find((text) => text.includes('"links"'));
     const program = readBlocks("docs/index.md").find((text) => text.includes("connect("));
     assert(config !== undefined && program !== undefined);
     const placed = config.replaceAll("../raftkv", CHECKOUT.slice(0, -1));

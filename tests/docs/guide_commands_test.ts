@@ -43,19 +43,15 @@ const MOVED_PROGRAM = {
   says: "Move a program and its data",
 };
 const PRELOAD = { file: "tests/docs/outside_steps.ts", says: " --preload " };
-const WAYS = "tools/harness/install/ways.ts";
 
 /** The blocks that another file runs, each with a text in that file that proves it. */
 const ELSEWHERE: readonly (Commands & { readonly by: { file: string; says: string } })[] = [
   { document: "README.md", has: " --preload ", by: PRELOAD },
-  { document: "docs/index.md", has: "task install", by: { file: WAYS, says: "deno task install" } },
-  { document: "docs/index.md", has: "git+file", by: { file: WAYS, says: "--install-links" } },
   {
     document: "docs/guides/embedding.md",
     has: "join:",
     by: { file: "tests/server/embed/growth_test.ts", says: "Grow from one node" },
   },
-  { document: "docs/index.md", has: "node main.mjs", by: { file: WAYS, says: "node main.mjs" } },
   { document: "docs/guides/deno-kv.md", has: " --preload ", by: PRELOAD },
   { document: "docs/guides/deno-kv.md", has: "cat > app.ts", by: MOVED_PROGRAM },
   { document: "docs/guides/deno-kv.md", has: "raftkv import", by: MOVED_PROGRAM },

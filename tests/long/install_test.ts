@@ -65,7 +65,10 @@ needs("npm").test(
     await using empty = new LocalJsr();
     using home = new Home({ CHECKOUT, JSR_URL: empty.url });
     await home.run("mkdir app raftkv", 'cp -R "$CHECKOUT"/* raftkv');
-    home.write("app/deno.json", readBlocks("docs/index.md").find((it) => it.includes("scopes"))!);
+    home.write(
+      "app/deno.json",
+      readBlocks("docs/installation.md").find((it) => it.includes("scopes"))!,
+    );
     home.write("app/main.ts", EMBEDDED);
     assertEquals(await home.run("cd app", "deno run -A main.ts"), "b\n");
     home.write("app/own.ts", 'import "jsr:@std/http@1/status";');

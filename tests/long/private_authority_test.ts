@@ -29,6 +29,8 @@ Deno.test("the variable of the manual lets Deno fetch through a proxy that inspe
     const line = `deno cache --quiet --reload --allow-import=localhost ${specifier}`;
     assertStringIncludes((await shell.run(line))[1], symptom);
     assertEquals(await shell.run(`env DENO_CERT=pki/ca.crt ${line}`), [0, ""]);
-    for (const word of [symptom, "DENO_CERT"]) assertStringIncludes(read("docs/index.md"), word);
+    for (const word of [symptom, "DENO_CERT"]) {
+      assertStringIncludes(read("docs/installation.md"), word);
+    }
   }
 });

@@ -31,7 +31,7 @@ Deno.test("if denort cannot be fetched, the task names the file, its place and a
 Deno.test("the document starts the bundle as the task says", async () => {
   const advice = describeMissingRuntime(COMPLAINT, { denoDir: "", bundle: "dist/raftkv.js" });
   const line = advice?.split("\n").at(-1)?.trim() ?? "";
-  const document = await Deno.readTextFile(new URL("docs/index.md", ROOT));
+  const document = await Deno.readTextFile(new URL("docs/installation.md", ROOT));
   assertStringIncludes(document, `\n${line} cluster\n`);
 });
 

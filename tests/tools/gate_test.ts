@@ -195,7 +195,15 @@ Deno.test("the tests of Deno's faults run on the pinned release, and on others o
 });
 
 Deno.test("npx fetches the pinned Deno, in the manual as in CI", () => {
-  for (const path of ["README.md", "CONTRIBUTING.md", "docs/index.md", ".ci/run"]) {
+  for (
+    const path of [
+      "README.md",
+      "CONTRIBUTING.md",
+      "docs/index.md",
+      "docs/installation.md",
+      ".ci/run",
+    ]
+  ) {
     const names = read(path).matchAll(/npx (?:--yes )?(deno[@\d.]*)/g).map(([, name]) => name);
     assertEquals(new Set(names), new Set([`deno@${DENO_PINNED}`]), path);
   }

@@ -6,7 +6,7 @@ layout: home
 hero:
   name: RaftKV
   text: A replicated key-value store
-  tagline: Strongly consistent keys and values for Deno, with locks, leases, watches and transactions
+  tagline: Configuration, locks and service discovery for programs in any language, replicated by Raft
   actions:
     - { theme: brand, text: Get started, link: /docs/ }
     - { theme: alt, text: What is guaranteed, link: /docs/guarantees }

@@ -19,7 +19,10 @@ export interface Group {
 
 /** The pages of the manual, in the order of the sidebar and of the README's list. */
 export const GROUPS: readonly Group[] = [
-  { text: "Start", pages: ["docs/index.md", "docs/concepts.md", "docs/guarantees.md"] },
+  {
+    text: "Start",
+    pages: ["docs/index.md", "docs/installation.md", "docs/concepts.md", "docs/guarantees.md"],
+  },
   {
     text: "Build",
     pages: [

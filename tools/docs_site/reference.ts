@@ -1,5 +1,6 @@
-// Generates the manual's reference from the tables of operations, errors, commands and settings, and
-// from the metrics that nodes serve. The page is committed, so that a search of the repository finds
+// Generates the manual's reference from the tables of operations, errors, commands and settings, the
+// client's comments, and the metrics that nodes serve.
+// The page is committed, so that a search of the repository finds
 // an error or a flag. Each item has one line, so that a change of a table is a small diff.
 
 import { connect } from "@raftkv/client";
@@ -16,6 +17,7 @@ import { NODE_SETTINGS, variableOf } from "@raftkv/server";
 import { type Flag, flagsOf, usageOf, walk } from "../../cli/command.ts";
 import { loadCommands } from "../../cli/commands.ts";
 import { COMMON_FLAGS } from "../../cli/parse/common_flags.ts";
+import { clientMethodLists } from "./client_methods.ts";
 import { ADVICE, CLIENT_ERRORS } from "./error_advice.ts";
 
 /** The path of the page in the repository. */
@@ -29,11 +31,13 @@ export async function referenceMarkdown(): Promise<string> {
   const parts = [
     "<!-- deno-fmt-ignore-file -->",
     "# Reference",
-    "This page lists all [routes](#routes), [error codes](#error-codes), [commands](#commands), " +
+    "This page lists all [routes](#routes), [error codes](#error-codes), " +
+    "[methods of the client](#methods-of-the-client), [commands](#commands), " +
     "[settings](#settings) and [metrics](#metrics). `deno task build reference` generates it " +
     "from the source, so do not edit it.",
     ...routes(),
     ...errorCodes(),
+    ...clientMethods(),
     ...await commands(),
     ...settings(),
     ...await metrics(),
@@ -79,6 +83,16 @@ function errorLine(code: FailureCode): string {
   if (retryable) facts.push("retryable");
   if (outcome === "unknown") facts.push("outcome unknown");
   return `- \`${code}\` (${facts.join(", ")}): ${meaning} ${ADVICE[code]}`.trimEnd();
+}
+
+function clientMethods(): readonly Part[] {
+  return [
+    "## Methods of the client",
+    "`kv` is the result of [`connect`](guides/client.md). The other objects come from `kv.txn`, " +
+    "`kv.collection`, `kv.lease`, and `kv.lock` or `kv.elect`. Your editor shows the options of " +
+    "each method, and an example.",
+    clientMethodLists().flat(),
+  ];
 }
 
 async function commands(): Promise<readonly Part[]> {

@@ -1,5 +1,5 @@
 /**
- * The stand-ins that an embedded node needs, for a scope in a user's import map (docs/index.md).
+ * The stand-ins that an embedded node needs, for a scope in a user's import map (docs/installation.md).
  * If the scope named a file of `std-http/`, Deno would link that package for the whole project.
  *
  * @module

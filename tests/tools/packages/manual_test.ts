@@ -7,9 +7,9 @@ import { planRelease } from "../../../tools/release/plan.ts";
 import { readTree } from "../../../tools/tidy/tree.ts";
 
 Deno.test("the long tests run the lines with which the manual installs", () => {
-  const shown = readBlocks("docs/index.md").flatMap((block) => block.split("\n"))
-    .filter((line) => line.includes(" install"));
-  assertEquals(shown.length, 3);
+  const shown = ["docs/installation.md", "cli/README.md"].flatMap((path) => readBlocks(path))
+    .flatMap((block) => block.split("\n")).filter((line) => / (?:install|add|link)\b/.test(line));
+  assertEquals(shown.length, 9);
   assertArrayIncludes(WAYS.flatMap(({ lines }) => lines), shown);
 });
 
@@ -25,13 +25,18 @@ Deno.test("each package has a README with a snippet, and without relative links"
 Deno.test("tasks, image and manual give nodes the same flags of V8", () => {
   const { raftkv, install, cluster } = project.tasks;
   for (
-    const text of [raftkv.command, install.command, read("Dockerfile"), read("docs/index.md")]
+    const text of [
+      raftkv.command,
+      install.command,
+      read("Dockerfile"),
+      read("docs/installation.md"),
+    ]
   ) {
     assertEquals(new Set(text.match(/--max-semi-space[\w=,-]+/g)), new Set([V8_FLAGS]));
   }
   // A cluster gives them to its nodes only if it may see that this variable has no others.
   for (const { command } of [raftkv, cluster]) assertStringIncludes(command, " --allow-all ");
-  assertStringIncludes(read("docs/index.md"), ",DENO_V8_FLAGS");
+  assertStringIncludes(read("docs/installation.md"), ",DENO_V8_FLAGS");
 });
 
 Deno.test("npm builds the command with the version of Deno that runs it", () => {

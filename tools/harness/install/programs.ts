@@ -14,3 +14,11 @@ await kv.put("c", "b");
 console.log((await kv.get("c"))?.value);
 await kv.close();
 `;
+
+/** The same with the interface of Deno KV. */
+export const DENO_KV: string = `import { openKv } from "@raftkv/denokv";
+const kv = await openKv({ endpoints: [process.argv[2]] });
+await kv.set(["d"], "b");
+console.log((await kv.get(["d"])).value);
+await kv.close();
+`;

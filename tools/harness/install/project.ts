@@ -1,5 +1,5 @@
 // A user's new project, outside of the repository. It has default compiler options, and gets RaftKV as
-// docs/index.md says.
+// docs/installation.md says.
 
 import { assertEquals } from "@std/assert";
 import { cpSync } from "node:fs";

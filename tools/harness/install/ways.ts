@@ -1,7 +1,8 @@
-// The ways to install RaftKV. docs/index.md shows the usual ones.
+// The ways to install RaftKV. docs/installation.md shows the usual ones.
 
+import { V8_FLAGS } from "../../../cli/program.ts";
 import project from "../../../deno.json" with { type: "json" };
-import { CLIENT, EMBEDDED } from "./programs.ts";
+import { CLIENT, DENO_KV, EMBEDDED } from "./programs.ts";
 
 /** One way. `$REPO` is a checkout in which the bundle and the packages for npm are built. */
 export interface Way {
@@ -37,6 +38,19 @@ export const WAYS: readonly Way[] = [
   { name: "npm, command", lines: [NPM_CLI, "raftkv cluster"] },
   { name: "npx", lines: [`npx --yes "file:${packed("cli")}" cluster`] },
   { name: "npm, client", lines: [NPM_CLIENT, "node main.mjs"], program: CLIENT },
+  {
+    name: "npm, Deno KV",
+    lines: [`${NPM_CLIENT} "${packed("denokv")}"`, "node main.mjs"],
+    program: DENO_KV,
+  },
+  { name: "linked clone", lines: ['deno link "$REPO"', "deno run -A main.mjs"], program: EMBEDDED },
+  {
+    name: "JSR, installed command",
+    lines: [
+      `deno install -g -A -n raftkv --v8-flags=${V8_FLAGS} jsr:@raftkv/cli/main`,
+      "raftkv cluster",
+    ],
+  },
   { name: "JSR, command", lines: ["deno run -A jsr:@raftkv/cli/main cluster"] },
   {
     name: "JSR, client",
