@@ -127,7 +127,7 @@ export const COMMANDS: readonly ExpectedCommand[] = [
   // It runs this test.
   {
     begins: "deno task test",
-    elsewhere: { file: ".ci/run", says: "npx --yes deno@2.9.6 task --quiet test" },
+    elsewhere: { file: ".ci/run", says: `"\${gate[@]}" test ok` },
   },
   // The test machines have no Docker: the tests named here do the same steps.
   {
