@@ -105,6 +105,8 @@ needs(LINUX).test("the local cluster starts again with its data", async (t) => {
     return user.withCluster({ RAFTKV_TOKEN_FILE: `${home}/missing` }, async (cluster) => {
       assertMatch(cluster.stdout, /Requests need a token/);
       await assertData();
+      // A request that n3 takes just before its exit would have an unknown outcome.
+      await until("n3 to exit", () => (cluster.stdout + cluster.stderr).includes("not restarted"));
       await user.run("member", "remove", "n3");
     });
   });
