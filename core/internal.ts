@@ -23,6 +23,7 @@ export { encodeRequest, quotasIn } from "./kv/commands/command_codec.ts";
 export { quotaKeeping } from "./kv/memory/quota.ts";
 export {
   fateOf,
+  fillsStore,
   Footprint,
   type HistoryFate,
   isMuchShorter,

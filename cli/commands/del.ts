@@ -158,9 +158,9 @@ async function deletePrefixes(
   prefixes: readonly string[],
 ): Promise<ExitCode> {
   const { output } = invocation;
-  const { check, footprint, fragile, existing } = await prepare(invocation, client, prefixes);
+  const { check, footprint, fragile, keys } = await prepare(invocation, client, prefixes);
   const places = prefixes.map((prefix) => `${printableKey(prefix)}…`).join(", ");
-  await check.agree(footprint, { subject: `This deletes ${counted(existing, "key")}: ${places}` });
+  await check.agree(footprint, { subject: `This deletes ${counted(keys, "key")}: ${places}` });
   const { response, rollbacks } = await deleteAtOnce(client, prefixes) ??
     await deleteInBatches(invocation, { prefixes, mayUndo: !check.expectsLoss });
   const { deleted, revision } = response;

@@ -1,22 +1,21 @@
 // `raftkv import`: imports keys and values from a file or a server.
 
-import { type Client, KvError } from "@raftkv/client";
-import { BadLine, clauseOf, CommandFailure, reasonOf, UsageError } from "../failures.ts";
+import type { Client } from "@raftkv/client";
+import { UsageError } from "../failures.ts";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor, timeoutMsOf } from "../connect/connection.ts";
 import { DATABASE_FLAG, isServerUrl, isSqlite } from "./deno_kv/location.ts";
 import { ETCD_FLAGS, etcdFlagIn, isEtcdServer } from "./etcd/location.ts";
 import type { EtcdTarget } from "./etcd/target.ts";
-import { beyondLimits } from "./import/beyond_limits.ts";
+import { beyondLimits, needsEtcdApi } from "./import/beyond_limits.ts";
 import { counted, countIn, describeSeconds } from "../parse/units.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { type Format, FORMATS, type Pair } from "./import/pair.ts";
+import { describeLeased, formatAmong, FORMATS, type Pair } from "./import/pair.ts";
 import type { Input } from "./import/input.ts";
 import type { PairWriter } from "./import/batch.ts";
-import { type ImportFailure, importPairs, writerFor } from "./import/importer.ts";
-import { describeStop } from "./import/stop_report.ts";
+import { importPairs, writerFor } from "./import/importer.ts";
+import { explainFailure, openSource } from "./import/failure.ts";
 import { mayAsk } from "../terminal/confirm.ts";
-import { printable, shortened, shownPair } from "../terminal/printable.ts";
 import { ProgressBar } from "../terminal/progress.ts";
 import { stopSignal } from "../stop_signal.ts";
 
@@ -30,7 +29,11 @@ export const importCommand: Command = {
   arity: [1, 1],
   flags: [
     { name: "format", value: "NAME", summary: "format of the file (default: detected)" },
-    { name: "dry-run", summary: "read the whole file and show its first keys, but store nothing" },
+    { name: "prefix", value: "PREFIX", summary: "put this before each key of a file" },
+    {
+      name: "dry-run",
+      summary: "show the first keys, what they would replace, and what would stop the import",
+    },
     { name: "skip", value: "N", summary: "skip the first N keys" },
     { name: "yes", summary: "do not ask if the history cannot keep the replaced values" },
     DATABASE_FLAG,
@@ -38,8 +41,9 @@ export const importCommand: Command = {
   ],
   details: [
     "Reads what raftkv export, etcdctl (JSON) and consul kv export write, CSV, .env and " +
-    ".properties files, and a JSON object whose names are the keys. Text must be UTF-8, or UTF-16 with a byte-order " +
-    "mark. docs/guides/import-export.md shows how to move from each store.",
+    ".properties files, and a JSON object or YAML mapping whose names are the keys. Text must be " +
+    "UTF-8, or UTF-16 with a byte-order mark. " +
+    "docs/guides/import-export.md shows how to move from each store.",
     "It also reads the SQLite file of Deno.openKv, and the URL of a Deno KV server, whose token " +
     "is DENO_KV_ACCESS_TOKEN. Their keys go into the database that --database names.",
     "From the URL of a running etcd it copies all keys of one revision, with their leases. The " +
@@ -56,6 +60,10 @@ export const importCommand: Command = {
   examples: [
     { line: "raftkv import backup.ndjson", meaning: "Import a file" },
     { line: "raftkv import backup.ndjson --dry-run", meaning: "Show what would be imported" },
+    {
+      line: "raftkv import .env --prefix shop/",
+      meaning: "Import a program's settings below shop/",
+    },
     { line: "raftkv import http://etcd1:2379", meaning: "Import a running etcd" },
     {
       line: "raftkv export --node http://localhost:8001 | raftkv import - --node http://db2:8001",
@@ -66,18 +74,20 @@ export const importCommand: Command = {
       meaning: "Continue after 612 keys",
     },
   ],
-  mistakes: {
-    "--prefix": "keys are stored as the file names them; for an export, use " +
-      `jq -c '.key = "app/" + .key' FILE | raftkv import -`,
-  },
   run: importFile,
 };
 
 async function importFile(invocation: Invocation): Promise<ExitCode> {
   const { flags, positionals: [path = "-"], context } = invocation;
-  const format = formatIn(invocation);
+  const format = formatAmong(FORMAT_NAMES, flags.get("format"));
   const skip = countIn(flags, "skip") ?? 0;
+  const prefix = flags.get("prefix") ?? "";
+  // An unset variable of the shell must not mean the top of the store.
+  if (flags.get("prefix") === "") throw new UsageError("Cannot use --prefix: It is empty");
   if (isServerUrl(path)) {
+    if (prefix !== "") {
+      throw new UsageError("Cannot use --prefix with a URL: Export to a file first");
+    }
     const kind = format ?? (await isEtcdServer(invocation, path) ? "etcd" : "deno-kv");
     if (kind === "deno-kv") return await importDenoKv(invocation, path);
     if (kind === "etcd") {
@@ -89,9 +99,7 @@ async function importFile(invocation: Invocation): Promise<ExitCode> {
   if (etcdFlag !== undefined) {
     throw new UsageError(`Cannot use --${etcdFlag}: "${path}" is not the URL of an etcd`);
   }
-  const { stream, sizeBytes } = path === "-"
-    ? { stream: context.stdin, sizeBytes: undefined }
-    : await openFile(invocation, path);
+  const { stream, sizeBytes } = await openSource(context, path);
   using stop = stopSignal(context);
   const { signal } = stop;
   // Ctrl-C also ends the wait for more input.
@@ -99,6 +107,9 @@ async function importFile(invocation: Invocation): Promise<ExitCode> {
   const [head, content] = stoppable.tee();
   if (await isSqlite(head) || format === "deno-kv") {
     await content.cancel().catch(() => {});
+    if (prefix !== "") {
+      throw new UsageError("Cannot use --prefix with Deno KV: Choose a --database");
+    }
     return await importDenoKv(invocation, path);
   }
   if (flags.get("database") !== undefined) {
@@ -108,16 +119,16 @@ async function importFile(invocation: Invocation): Promise<ExitCode> {
   const { openInput } = await import("./import/input.ts");
   let input: Input;
   try {
-    input = await openInput(content, { format, path, sizeBytes });
+    input = await openInput(content, { format, path, sizeBytes, prefix, skip });
   } catch (error) {
     throw explainFailure({ before: 0, pair: undefined, error }, { signal });
   }
   for (const note of input.notes ?? []) await invocation.output.note(note);
   if (input.warning !== undefined) await invocation.output.note(input.warning);
   const reopen = async () =>
-    await openInput((await openFile(invocation, path)).stream, { format, path });
+    await openInput((await openSource(context, path)).stream, { format, path, prefix, skip });
   return flags.has("dry-run")
-    ? await show(invocation, { input, signal })
+    ? await (await import("./import/dry_run.ts")).dryRun(invocation, { input, skip, signal })
     : await store(invocation, { input, skip, signal, reopen: sizeBytes ? reopen : null });
 }
 
@@ -144,7 +155,7 @@ async function checkHistory(invocation: Invocation, client: Client, source: Sour
   const again = !isKnown ? null : Array.isArray(input.pairs) ? input : await reopen!();
   const measured = again && await measureImport(client, pairsToStore({ ...source, input: again }));
   const check = await UndoCheck.begin(invocation, client);
-  const subject = `The import replaces ${counted(measured?.existing ?? 0, "key")}.`;
+  const subject = `The import replaces ${counted(measured?.existing.length ?? 0, "key")}.`;
   await check.agree(measured?.footprint ?? null, { subject, signal });
   return check;
 }
@@ -179,14 +190,13 @@ async function store(invocation: Invocation, source: Source): Promise<ExitCode> 
     const target = await (etcd ??= openEtcd());
     await output.track(target.put(pairs.map((pair) => beyondLimits(pair)!)));
   };
-  const mayExceed = format === "raftkv" || format === "etcd";
   const painter = new ProgressBar(invocation.context.stderr);
   const startedMs = performance.now();
   const { stored, leased, failure } = await importPairs({
     pairs,
     skip,
     signal,
-    writerOf: (pair) => mayExceed && beyondLimits(pair) !== null ? viaEtcd : native,
+    writerOf: (pair) => needsEtcdApi(pair, format) ? viaEtcd : native,
     after: (delayMs, run) => {
       const timer = setTimeout(run, delayMs);
       return () => clearTimeout(timer);
@@ -204,7 +214,7 @@ async function store(invocation: Invocation, source: Source): Promise<ExitCode> 
   const text = `stored ${counted(stored, "pair")} in ${describeSeconds(elapsedMs)}`;
   await output.result({
     json: { stored, leased, format, notes, elapsedMs, ...outcome },
-    text: `${text}, read as ${format}${skipped(leased)}`,
+    text: `${text}, read as ${format}${describeLeased(leased)}`,
   });
   if (replaced > 0) {
     // The writer for etcd's API does not count.
@@ -212,86 +222,4 @@ async function store(invocation: Invocation, source: Source): Promise<ExitCode> 
     await output.note(`replaced ${bound}${counted(replaced, "value")}`);
   }
   return EXIT.ok;
-}
-
-const KEYS_SHOWN = 10;
-
-async function show(
-  { output, context: { stdout } }: Invocation,
-  { input: { format, notes, pairs }, signal }: {
-    readonly input: Input;
-    readonly signal: AbortSignal;
-  },
-): Promise<ExitCode> {
-  const first: string[] = [];
-  let count = 0;
-  let leased = 0;
-  try {
-    for await (const { pair } of pairs) {
-      if (pair.isLeased === true) leased += 1;
-      else if (count++ < KEYS_SHOWN) {
-        const line = shownPair({ key: pair.key, raw: pair.value }, stdout);
-        first.push(shortened(line, stdout.columns));
-      }
-    }
-  } catch (error) {
-    throw explainFailure({ before: 0, pair: undefined, error }, { signal });
-  }
-  if (count > KEYS_SHOWN) first.push("…");
-  const text = `would store ${counted(count, "pair")}, read as ${format}${skipped(leased)}`;
-  await output.result({
-    json: { count, leased, format, notes },
-    text: [...first, text].join("\n"),
-  });
-  return EXIT.ok;
-}
-
-function skipped(leased: number): string {
-  return leased === 0 ? "" : `; skipped ${counted(leased, "key")} with a lease`;
-}
-
-function formatIn({ flags }: Invocation): Format | "deno-kv" | undefined {
-  const name = flags.get("format");
-  const format = FORMAT_NAMES.find((each) => each === name);
-  if (name === undefined || format !== undefined) return format;
-  const names = FORMAT_NAMES.join(", ");
-  throw new UsageError(`Cannot read --format: Expected one of ${names}: "${name}"`);
-}
-
-async function openFile({ context }: Invocation, path: string) {
-  try {
-    return await context.openFile(path);
-  } catch (error) {
-    const reason = error instanceof Deno.errors.NotFound
-      ? "There is no such file"
-      : reasonOf(error);
-    throw new CommandFailure(`Cannot open "${path}": ${reason}`, { code: "file_not_readable" });
-  }
-}
-
-/** Returns a failure that names the place in the input and how to continue. */
-function explainFailure(
-  { before, pair, error }: ImportFailure,
-  { stored = 0, unknown = 0, signal }: {
-    readonly stored?: number;
-    readonly unknown?: number;
-    readonly signal: AbortSignal;
-  },
-): CommandFailure {
-  const isStopped = signal.aborted && error === signal.reason;
-  const what = isStopped
-    ? "Stopped"
-    : pair !== undefined
-    ? `Cannot store ${printable(pair.key)} of line ${pair.line}: ${clauseOf(error)}`
-    : error instanceof BadLine
-    ? `Cannot read line ${error.line}: ${error.message}`
-    : `Cannot read further: ${reasonOf(error)}`;
-  return new CommandFailure(`${what}; ${describeStop({ done: before, stored, unknown })}`, {
-    code: isStopped
-      ? "interrupted"
-      : error instanceof KvError || error instanceof CommandFailure
-      ? error.code
-      : "bad_line",
-    exitCode: unknown > 0 ? EXIT.unknown : EXIT.failed,
-  });
 }

@@ -121,7 +121,7 @@ Deno.test("an import that fails says where it stopped and how to continue", () =
     assertEquals(
       stderr,
       'error: Cannot read line 3: The field "value" is missing; if the names are the keys, add ' +
-        "--format json; 1 key done; continue with --skip 1\n",
+        "--format json; 1 key done; correct it and continue with --skip 1, or leave it out with --skip 2\n",
     );
     assertEquals([...cluster.store.keys()], ["a"]);
     const missing = await run(["import", "nowhere"]);

@@ -1,6 +1,7 @@
 // Imports of files that other stores, spreadsheets and people write.
 
-import { raftkv } from "./fake_surroundings.ts";
+import type { Given, Ran } from "./fake_surroundings.ts";
+import { withNode } from "./in_process_node.ts";
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { BadLine } from "../../cli/failures.ts";
 import type { Format } from "../../cli/commands/import/pair.ts";
@@ -23,6 +24,15 @@ async function read(content: Content, format?: Format): Promise<readonly string[
     return `${key}=${json}${isLeased === true ? "!" : ""}`;
   });
   return [input.format, ...pairs];
+}
+
+/** Runs a dry run against an empty store. */
+async function dryRun(args: readonly string[], given: Given): Promise<Ran> {
+  let ran: Ran | undefined;
+  await withNode(async ({ command }) => {
+    ran = await command(["import", "--dry-run", ...args].join(" "), given);
+  });
+  return ran!;
 }
 
 async function refuses(content: Content, line: number, says: string, format?: Format) {
@@ -205,8 +215,8 @@ Deno.test("etcdctl's plain lines are read only if none can be part of a longer v
 });
 
 Deno.test("YAML, and text that is nothing that is known, are refused with the way", async () => {
-  await refuses("# settings # all\ndb:\n  host: a\n", 1, "yq -r tojson");
-  await refuses("---\na: 1\n", 1, "yq -r tojson");
+  await refuses("# settings # all\ndb:\n  host: a\n", 1, "--format yaml");
+  await refuses("---\na: 1\n", 1, "--format yaml");
   await refuses("rubbish", 1, "--format");
 });
 
@@ -283,7 +293,7 @@ Deno.test("a line is refused if only a part of its value might be stored", async
 Deno.test("a title above a CSV header is skipped with a note", async () => {
   for (const title of ["Settings", "Settings;", "Export: May, 3"]) {
     const stdin = `${title}\n\nkey;value\na;1\n`;
-    const { stdout, stderr } = await raftkv(["import", "-", "--dry-run"], { stdin });
+    const { stdout, stderr } = await dryRun(["-"], { stdin });
     assertEquals(stdout, "a = 1\nwould store 1 pair, read as csv\n");
     assertEquals(stderr, "note: skipped line 1, a title above the header\n");
   }
@@ -335,15 +345,15 @@ Deno.test("properties are ISO-8859-1 unless they are UTF-8, or seem to be someth
 Deno.test("properties are known by the name of the file, and in a pipe they get a note", async () => {
   const text = "a=b\\:c\n";
   const given = { stdin: text, files: { "x.properties": text } };
-  const run = (...args: string[]) => raftkv(["import", "--dry-run", ...args], given);
+  const run = (...args: string[]) => dryRun(args, given);
   assertStringIncludes((await run("x.properties")).stdout, "a = b:c");
   assertStringIncludes((await run("x.properties", "--format", "env")).stdout, "a = b\\:c");
   assertStringIncludes((await run("-")).stderr, "--format properties");
 });
 
 Deno.test("properties get a note for a backslash that may not be meant as an escape", async () => {
-  const args = ["import", "-", "--dry-run", "--format", "properties"];
-  const noteOf = async (line: string) => (await raftkv(args, { stdin: `a=1\n${line}` })).stderr;
+  const args = ["-", "--format", "properties"];
+  const noteOf = async (line: string) => (await dryRun(args, { stdin: `a=1\n${line}` })).stderr;
   for (const line of [String.raw`b=C:\temp\new`, String.raw`b=\d+\.`, String.raw`b="\\\x"`]) {
     assertStringIncludes(await noteOf(line), "backslash in line 2");
   }
@@ -353,6 +363,6 @@ Deno.test("properties get a note for a backslash that may not be meant as an esc
 });
 
 Deno.test("properties in quotes get a note, since a .env file would lose them", async () => {
-  const args = ["import", "-", "--dry-run", "--format", "properties"];
-  assertStringIncludes((await raftkv(args, { stdin: 'a=1\nb="2"' })).stderr, "quotes in line 2");
+  const args = ["-", "--format", "properties"];
+  assertStringIncludes((await dryRun(args, { stdin: 'a=1\nb="2"' })).stderr, "quotes in line 2");
 });

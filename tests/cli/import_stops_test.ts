@@ -33,7 +33,9 @@ Deno.test("the count has the keys after a refused one, and not the skipped ones"
     assertGreater(count, 50);
     assertStringIncludes(
       stderr,
-      `; 50 keys done; this run stored ${counted(count, "key")}; continue with --skip 50\n`,
+      `; 50 keys done; this run stored ${
+        counted(count, "key")
+      }; correct it and continue with --skip 50, or leave it out with --skip 51\n`,
     );
     assertEquals(code, 1);
   }));

@@ -162,7 +162,7 @@ Deno.test("a value that nests too deep is named by its line, however deep it is"
       const deep = "[".repeat(depth) + "]".repeat(depth);
       const stdin = `{"key":"a","value":${depth}}\n{"key":"b","value":${deep}}\n`;
       const { code, stderr } = await command("import - --format raftkv", { stdin });
-      assertMatch(stderr, /^error: Cannot store b of line 2: .* nests deeper .* --skip 1\n$/);
+      assertMatch(stderr, /^error: Cannot store b of line 2: .* nests deeper .* --skip 2\n$/);
       assertEquals([code, (await kv.get("a"))?.value], [1, depth]);
     }
   }));

@@ -19,7 +19,7 @@ Deno.test("a line of Consul or Redis is refused with our form", () =>
       "put a 1 nx": "--if-revision 0",
       "TTL a": "raftkv lease show",
       "export a/ keys.json": "> FILE",
-      "import keys.json --prefix a/": "jq -c",
+      "sync config --prefix a/": "raftkv sync SOURCE PREFIX",
     };
     for (const [line, form] of Object.entries(forms)) {
       const { code, stdout, stderr } = await command(line);

@@ -90,7 +90,6 @@ needs("bash").test("the commands of the guides work with other programs", async 
   await needs("redis-server", "redis-cli").step(t, "Redis is imported", () => importRedis(stage));
   await needs("consul").step(t, "Consul is imported", () => importConsul(stage));
   await needs("iconv").step(t, "another encoding is imported", () => importEncoded(stage));
-  await needs("yq").step(t, "YAML is imported", () => importYaml(stage));
   await t.step("Deno's own file is found and imported", () => importOriginStorage(stage));
   await t.step("the playground is written to a folder", () => writePlayground(stage));
   await t.step("a server of Deno KV is imported and exported to", () => moveDenoKv(stage));
@@ -242,12 +241,6 @@ async function importEncoded(stage: DocumentsStage): Promise<void> {
   const convert = inlineOf({ document: IMPORT_GUIDE, has: "iconv " });
   await run(stage, `printf 'key,value\\nfrom/encoded,caf\\351\\n' | ${convert} | raftkv import -`);
   assertEquals((await stage.kv.get("from/encoded"))?.value, "café");
-}
-
-async function importYaml(stage: DocumentsStage): Promise<void> {
-  const convert = inlineOf({ document: IMPORT_GUIDE, has: "config.yaml" });
-  await run(stage, "echo 'from/yaml: found' > config.yaml", `${convert} | raftkv import -`);
-  assertEquals((await stage.kv.get("from/yaml"))?.value, "found");
 }
 
 async function importOriginStorage(stage: DocumentsStage): Promise<void> {

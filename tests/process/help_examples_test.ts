@@ -34,6 +34,8 @@ exec "${Deno.execPath()}" run --quiet --no-prompt --allow-all "${MAIN}" "$@"
 async function prepare(directory: string, cluster: Cluster): Promise<Record<string, string>> {
   const [first = ""] = cluster.urls;
   const files: Readonly<Record<string, string>> = {
+    ".env": "DB_HOST=pg\n",
+    "config/app.json": "{}",
     "cert.pem": "certificate\n",
     "logo.png": "\x89PNG",
     "claim.json": '{"success": [{"put": {"key": "owner", "value": "me"}}]}',
@@ -41,6 +43,7 @@ async function prepare(directory: string, cluster: Cluster): Promise<Record<stri
     "cron.sh": "#!/bin/sh\nexit 0\n",
     "backup.ndjson": '{"key": "imported", "value": 1}\n'.repeat(613),
   };
+  await Deno.mkdir(`${directory}/config`, { recursive: true });
   for (const [name, content] of Object.entries(files)) {
     await Deno.writeTextFile(`${directory}/${name}`, content, { mode: 0o755 });
   }

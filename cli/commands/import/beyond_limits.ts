@@ -3,10 +3,15 @@
 import { LIMITS } from "@raftkv/core";
 import { bytesOf, unescapeBytes } from "@raftkv/core/codec";
 import type { EtcdPair } from "@raftkv/server/etcd-client";
-import type { Pair } from "./pair.ts";
+import type { Format, Pair } from "./pair.ts";
 
 /** Leaves room for the key in a request. */
 const JSON_BYTES_MAX = 1_500_000;
+
+/** Whether an import writes a pair through etcd's API. Only exports of stores have such pairs. */
+export function needsEtcdApi(pair: Pair, format: Format): boolean {
+  return (format === "raftkv" || format === "etcd") && beyondLimits(pair) !== null;
+}
 
 /** Returns a pair in the form of etcd; null if the native API takes it, or neither does. */
 export function beyondLimits({ key: name, value: raw }: Pair): EtcdPair | null {

@@ -20,7 +20,7 @@ export interface ReadText extends Pairs {
  * @param format The format; detected if not given.
  * @throws {BadLine} if it has another format, or the format is not clear
  */
-export function readText(text: string, format?: Format): ReadText {
+export function readText(text: string, format?: Exclude<Format, "yaml">): ReadText {
   if (format === undefined && isLikeIni(text)) {
     const advice = "write each line as SECTION.NAME=VALUE, and remove the [SECTION] lines";
     throw new BadLine(1, `INI and TOML are not supported: ${advice}`);
@@ -71,7 +71,10 @@ function javaWarning(text: string): string | undefined {
 const YAML = /^\s*(?:#[^\n]*\n\s*)*(?:---|%YAML|- |["']?[\w./-]+["']?:(?:\s|$))/;
 
 /** Detects the format of a text that is not JSON. */
-function formatOf(text: string): Format {
+function formatOf(text: string): Exclude<Format, "yaml"> {
+  if (/^\s*\/[/*]/.test(text) && /^\s*[{[]/m.test(text) && !isLikeEnv(text)) {
+    throw new BadLine(1, "Invalid JSON: comments are not allowed");
+  }
   if (isLikeRedis(text)) {
     throw new BadLine(
       1,
@@ -82,7 +85,7 @@ function formatOf(text: string): Format {
   if (isLikeEnv(text)) return "env";
   if (hasCsvHeader(text)) return "csv";
   if (YAML.test(text)) {
-    throw new BadLine(1, "YAML is not supported: convert it to JSON with yq -r tojson");
+    throw new BadLine(1, "This looks like YAML: add --format yaml");
   }
   if (isLikeCsv(text)) return "csv";
   const [start] = text.trimStart().slice(0, 12).split(/[\r\n]/);

@@ -7,7 +7,7 @@ import { LINE_BYTES_MAX, readLines } from "./lines.ts";
 import { isLikeJson, type ReadText, readText } from "./formats.ts";
 import { fieldsOf, pairOf, type Writer, writerOf } from "./json_pairs.ts";
 import { BadLine } from "../../failures.ts";
-import type { Format, Pair, Pairs } from "./pair.ts";
+import { BadPair, type Format, type Pair, type Pairs, textValue } from "./pair.ts";
 import { decodeProperties } from "./properties.ts";
 
 /** A pair, and its position in the input. */
@@ -28,25 +28,35 @@ export interface Input extends Pick<Pairs, "notes" | "warning"> {
 /** The largest text that is read as a whole; a string of the runtime may be twice as long. */
 const TEXT_BYTES_MAX = 268_435_456;
 
+/** The known facts of an input, and the user's choices. */
+export interface InputOptions {
+  readonly path?: string;
+  readonly format?: Format | undefined;
+  readonly sizeBytes?: number | undefined;
+  /** The text to put before each key. */
+  readonly prefix?: string;
+  /** The number of pairs that the caller passes over. Their lines may be wrong. */
+  readonly skip?: number;
+}
+
 /**
  * Detects the format of an input.
  *
- * @param options `format`, `path` and `sizeBytes`, if they are known.
  * @throws {BadLine} if the format is unknown, or the input is wrong
  */
 export async function openInput(
   stream: ReadableStream<Uint8Array>,
-  { format, path = "", sizeBytes }: {
-    readonly path?: string;
-    readonly format?: Format | undefined;
-    readonly sizeBytes?: number | undefined;
-  } = {},
+  { format, path = "", sizeBytes, prefix = "", skip = 0 }: InputOptions = {},
 ): Promise<Input> {
   const chunks = stream[Symbol.asyncIterator]();
   const head = await readHead(chunks);
   const writer = writerOfLines(head, format);
   if (writer !== null) {
-    return { format: writer, pairs: pairsIn(rest(head, chunks), writer), end: sizeBytes };
+    return {
+      format: writer,
+      pairs: pairsIn(rest(head, chunks), { writer, prefix, skip }),
+      end: sizeBytes,
+    };
   }
   const start = new TextDecoder().decode(head);
   if (start.startsWith(BACKUP_START)) {
@@ -56,30 +66,66 @@ export async function openInput(
         "raftkv snapshot restore the whole store",
     );
   }
-  const isProperties = /\.properties$/i.test(path) && !isLikeJson(start);
-  const read = readWhole(
-    await readAll(head, chunks),
-    format ?? (isProperties ? "properties" : undefined),
-  );
-  const pairs = read.pairs.map((pair, index) => ({ pair, place: index + 1 }));
+  // A template may begin with {{.
+  const isProperties = /\.properties$/i.test(path) &&
+    (!isLikeJson(start) || /^\s*\{\{/.test(start));
+  const bytes = await readAll(head, chunks);
+  const read = format === undefined && /\.ya?ml$/i.test(path)
+    ? await readYamlFile(bytes)
+    : await readWhole(bytes, format ?? (isProperties ? "properties" : undefined));
+  const pairs = read.pairs.map((pair, index) => ({ pair: under(prefix, pair), place: index + 1 }));
   return { ...read, pairs, end: pairs.length };
 }
 
 /** The first bytes of a file of `raftkv snapshot save`. */
 const BACKUP_START = "RaftKVbk";
 
-function readWhole(bytes: Uint8Array, format: Format | undefined): ReadText {
+async function readWhole(bytes: Uint8Array, format: Format | undefined): Promise<ReadText> {
+  if (format === "yaml") {
+    const { readYaml } = await import("./yaml.ts");
+    return { format, pairs: readYaml(decodeText(bytes)) };
+  }
   if (format !== "properties") return readText(decodeText(bytes), format);
   const { text, ...decoding } = decodeProperties(bytes);
   return { ...readText(text, format), ...decoding };
 }
 
+/** Reads a file whose name says YAML. Scripts may rely on another format that is detected in it. */
+async function readYamlFile(bytes: Uint8Array): Promise<ReadText> {
+  const text = decodeText(bytes);
+  try {
+    const read = readText(text);
+    if (isLikeJson(text)) return read;
+    return { ...read, warning: `this is read as ${read.format}; for YAML, add --format yaml` };
+  } catch (error) {
+    if (!(error instanceof BadLine)) throw error;
+    return await readWhole(bytes, "yaml");
+  }
+}
+
+function under(prefix: string, pair: Pair): Pair {
+  // An empty key stays an error.
+  return prefix === "" || pair.key === "" ? pair : { ...pair, key: prefix + pair.key };
+}
+
 async function* pairsIn(
   chunks: AsyncIterable<Uint8Array>,
-  writer: Writer,
+  { writer, prefix, skip }: { writer: Writer; prefix: string; skip: number },
 ): AsyncGenerator<PlacedPair> {
+  let read = 0;
   for await (const { text, number: line, endBytes } of readLines(chunks)) {
-    yield { pair: pairOf(fieldsOf(text, line), { writer, line }), place: endBytes };
+    const pair = read++ < skip
+      ? { key: "", value: textValue(""), line }
+      : pairOfLine(text, { writer, line });
+    yield { pair: under(prefix, pair), place: endBytes };
+  }
+}
+
+function pairOfLine(text: string, { writer, line }: { writer: Writer; line: number }): Pair {
+  try {
+    return pairOf(fieldsOf(text, line), { writer, line });
+  } catch (error) {
+    throw error instanceof BadLine ? new BadPair(error.line, error.message) : error;
   }
 }
 

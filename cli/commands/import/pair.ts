@@ -1,6 +1,8 @@
 // The result of reading any format: keys and values, with the line of each.
 
 import { RawValue } from "@raftkv/client";
+import { BadLine, UsageError } from "../../failures.ts";
+import { counted } from "../../parse/units.ts";
 
 /** The names of the text formats. */
 export const FORMATS = [
@@ -13,10 +15,28 @@ export const FORMATS = [
   "csv",
   "env",
   "properties",
+  "yaml",
 ] as const;
 
 /** The name of a text format. */
 export type Format = typeof FORMATS[number];
+
+/**
+ * Reads the value of `--format`.
+ *
+ * @throws {UsageError} if it is none of the names
+ */
+export function formatAmong<Name extends string>(
+  names: readonly Name[],
+  given: string | undefined,
+): Name | undefined {
+  const format = names.find((each) => each === given);
+  if (given === undefined || format !== undefined) return format;
+  throw new UsageError(`Cannot read --format: Expected one of ${names.join(", ")}: "${given}"`);
+}
+
+/** A wrong line that stands for one pair, so that `--skip` can pass it. */
+export class BadPair extends BadLine {}
 
 /** The pairs of a file. */
 export interface Pairs {
@@ -39,6 +59,11 @@ export interface Pair {
    * holder.
    */
   readonly isLeased?: boolean;
+}
+
+/** Returns the end of a result that counts the pairs with a lease; empty if there were none. */
+export function describeLeased(leased: number): string {
+  return leased === 0 ? "" : `; skipped ${counted(leased, "key")} with a lease`;
 }
 
 /** Returns a text as a value. */

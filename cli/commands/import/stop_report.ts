@@ -12,12 +12,21 @@ export interface ImportCounts {
   readonly unknown: number;
 }
 
-/** Returns the end of the error message: the counts, and how to continue. */
-export function describeStop({ done, stored, unknown }: ImportCounts): string {
+/**
+ * Returns the end of the error message: the counts, and how to continue.
+ *
+ * @param past The number of keys up to the one that has failed, if it would fail again.
+ */
+export function describeStop({ done, stored, unknown }: ImportCounts, past?: number): string {
   const clauses = [];
   if (done > 0) clauses.push(`${counted(done, "key")} done`);
   if (stored !== done) clauses.push(`this run stored ${counted(stored, "key")}`);
   if (unknown > 0) clauses.push(`the outcome of ${counted(unknown, "key")} is unknown`);
-  if (done > 0) clauses.push(`continue with --skip ${done}`);
-  return clauses.length === 0 ? "nothing was stored" : clauses.join("; ");
+  if (clauses.length === 0) clauses.push("nothing was stored");
+  const resume = `continue with --skip ${done}`;
+  const leaveOut = `leave it out with --skip ${past}`;
+  if (done > 0) {
+    clauses.push(past === undefined ? resume : `correct it and ${resume}, or ${leaveOut}`);
+  } else if (past !== undefined) clauses.push(`correct it, or ${leaveOut}`);
+  return clauses.join("; ");
 }

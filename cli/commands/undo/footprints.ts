@@ -6,6 +6,7 @@ import { LIMITS } from "@raftkv/core";
 import { Footprint } from "@raftkv/core/internal";
 import { Batch } from "../import/batch.ts";
 import type { Pair } from "../import/pair.ts";
+import { sizeOfText } from "../import/stored_form.ts";
 import { nullIfRefused } from "./undo_check.ts";
 
 /** The footprint of a change, and the old values that a rollback may skip. */
@@ -14,11 +15,11 @@ export interface Measured {
   readonly footprint: Footprint | null;
   /** The number of old values with a lease or a TTL, or beyond the limits of a transaction. */
   readonly fragile: number;
-  /** The number of keys that exist and would change. */
-  readonly existing: number;
+  /** The keys that exist and would change. */
+  readonly existing: readonly string[];
 }
 
-const UNKNOWN: Measured = { footprint: null, fragile: 0, existing: 0 };
+const UNKNOWN: Measured = { footprint: null, fragile: 0, existing: [] };
 /** The keys of a page, and of one transaction of a large deletion. */
 const PAGE_KEYS = 1_000;
 /** The characters of keys and values that fill one transaction of a rollback. */
@@ -28,7 +29,7 @@ const ROLLBACK_LENGTH_MAX = 200_000;
 export async function measureDeletion(
   client: Client,
   prefixes: readonly string[],
-): Promise<Measured> {
+): Promise<Omit<Measured, "existing"> & { readonly keys: number }> {
   const footprint = new Footprint();
   let keys = 0;
   let fragile = 0;
@@ -41,10 +42,10 @@ export async function measureDeletion(
       }
     }
   } catch (error) {
-    return nullIfRefused(error) ?? UNKNOWN;
+    return nullIfRefused(error) ?? { footprint: null, fragile: 0, keys: 0 };
   }
   footprint.revisions = keys <= LIMITS.commitRangeKeysMax ? 1 : Math.ceil(keys / PAGE_KEYS);
-  return { footprint, fragile, existing: keys };
+  return { footprint, fragile, keys };
 }
 
 /** Measures the writes of a rollback. */
@@ -71,21 +72,41 @@ export async function measureImport(
   client: Client,
   pairs: AsyncIterable<Pair>,
 ): Promise<Measured> {
-  const sizes = new Map<string, number>();
-  const unused = () => Promise.resolve();
-  let batch = null as Batch | null;
-  let batches = 0;
-  for await (const pair of pairs) {
-    sizes.set(pair.key, sizeOf(pair.value));
-    if (batch?.takes(pair, unused) !== true) {
-      batch = new Batch(unused);
-      batches++;
-    }
-    batch.add({ pair, place: 0, before: 0 });
+  const sizes = new ImportSizes();
+  for await (const pair of pairs) sizes.add(pair);
+  return await sizes.measure(client);
+}
+
+/** The keys of an import, and the sizes of their values. */
+export class ImportSizes {
+  readonly #sizes = new Map<string, number>();
+  #batch: Batch | null = null;
+  #batches = 0;
+
+  /** Returns the keys, in the order of the input. */
+  keys(): Iterable<string> {
+    return this.#sizes.keys();
   }
-  const measured = await measureWrites(client, sizes);
-  if (measured.footprint !== null) measured.footprint.revisions = batches;
-  return measured;
+
+  add(pair: Pair): void {
+    this.#sizes.set(pair.key, sizeOf(pair.value));
+    if (this.#batch?.takes(pair, writeNothing) !== true) {
+      this.#batch = new Batch(writeNothing);
+      this.#batches++;
+    }
+    this.#batch.add({ pair, place: 0, before: 0 });
+  }
+
+  /** Reads the values that the pairs would replace. */
+  async measure(client: Client): Promise<Measured> {
+    const measured = await measureWrites(client, this.#sizes);
+    if (measured.footprint !== null) measured.footprint.revisions = this.#batches;
+    return measured;
+  }
+}
+
+function writeNothing(): Promise<void> {
+  return Promise.resolve();
 }
 
 /** @param sizes The size of each key's new value; null to delete it. */
@@ -108,7 +129,7 @@ async function measureWrites(
   for (const [key, after] of sizes) {
     footprint.add(sizeOfText(key), { before: found.get(key) ?? null, after });
   }
-  return { footprint, fragile, existing: found.size };
+  return { footprint, fragile, existing: [...found.keys()] };
 }
 
 /**
@@ -120,7 +141,9 @@ async function* entriesAmong(
   given: readonly string[],
 ): AsyncGenerator<StoredEntry> {
   // A bound is UTF-8, and the end is one byte longer than its key.
-  const keys = given.filter((key) => key.isWellFormed() && sizeOfText(key) < LIMITS.keyBytesMax)
+  const keys = given.filter((key) =>
+    key !== "" && key.isWellFormed() && sizeOfText(key) < LIMITS.keyBytesMax
+  )
     .sort(compareKeys);
   const end = `${keys.at(-1)}\0`;
   for (let at = 0; at < keys.length;) {
@@ -133,7 +156,7 @@ async function* entriesAmong(
 }
 
 /** Compares by code points, which is the order of UTF-8. */
-function compareKeys(a: string, b: string): number {
+export function compareKeys(a: string, b: string): number {
   let at = 0;
   while (at < a.length && a[at] === b[at]) at++;
   return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
@@ -147,10 +170,4 @@ function isFragile({ key, raw, lease }: StoredEntry): boolean {
 /** Returns the stored size of a value; a little more for a text with escapes. */
 function sizeOf({ json, encoding }: RawValue): number {
   return encoding === "base64" ? Math.floor((json.length - 2) * 3 / 4) : sizeOfText(json);
-}
-
-const encoder = new TextEncoder();
-
-function sizeOfText(text: string): number {
-  return /\P{ASCII}/u.test(text) ? encoder.encode(text).length : text.length;
 }

@@ -5,6 +5,7 @@ import { type Client, KvError } from "@raftkv/client";
 import { describeAge, type NodeAnswer } from "@raftkv/core/api";
 import {
   fateOf,
+  fillsStore,
   Footprint,
   type HistoryFate,
   isMuchShorter,
@@ -57,6 +58,22 @@ export class UndoCheck {
   /** Reads the state of the history. To be called before the first write. */
   static async begin(invocation: Invocation, client: Client): Promise<UndoCheck> {
     return new UndoCheck(invocation, client, await client.describeNode().catch(nullIfRefused));
+  }
+
+  /** Returns the first key that the token may not write; null if there is none, or no node tells. */
+  forbiddenAmong(keys: Iterable<string>): string | null {
+    const prefixes = this.#before?.permissions.write ?? [""];
+    for (const key of keys) if (!prefixes.some((prefix) => key.startsWith(prefix))) return key;
+    return null;
+  }
+
+  /** Returns a warning if a change would fill the store; null otherwise, or if that is not known. */
+  quotaWarning(change: Footprint | null): string | null {
+    const history = this.#before?.history;
+    if (history === undefined || change === null || !fillsStore(history.memory, change)) {
+      return null;
+    }
+    return "this would fill the store's quota, and a full store refuses writes";
   }
 
   /** Whether the history is expected to lose revisions. */

@@ -4,7 +4,8 @@
 import type { TypeOf } from "../../api/shape.ts";
 import { recordBytesOf } from "./key_memory.ts";
 import { OVERHEAD_BYTES } from "./overhead.ts";
-import { historyBytesMaxOf } from "./quota.ts";
+import { freeBytesOf, historyBytesMaxOf } from "./quota.ts";
+import type { MemoryUsage } from "./usage.ts";
 
 /** The history of a node's store, with the leader's limits. */
 export interface HistoryState extends Pick<TypeOf<"HistoryRoom">, "retention" | "memory"> {
@@ -67,8 +68,17 @@ export function isOverLimit(state: HistoryState): boolean {
     state.revisions > state.retention.revisionsMax * REVISIONS_SLACK);
 }
 
+/** Whether a store is full after a change. */
+export function fillsStore(memory: HistoryState["memory"], change: Footprint): boolean {
+  return freeBytesOf(usageAfter(memory, change.liveBytes), memory.quotaBytes) <= 0;
+}
+
 function bytesMaxOf({ retention, memory }: HistoryState, growthBytes: number): number {
-  const records = memory.usedBytes - memory.historyBytes + growthBytes;
-  const usage = { records, history: 0, replies: 0, leases: 0, auth: 0 };
+  const usage = usageAfter(memory, growthBytes);
   return Math.min(retention.bytesMax, historyBytesMaxOf(usage, memory.quotaBytes));
+}
+
+function usageAfter(memory: HistoryState["memory"], growthBytes: number): MemoryUsage {
+  const records = memory.usedBytes - memory.historyBytes + growthBytes;
+  return { records, history: 0, replies: 0, leases: 0, auth: 0 };
 }

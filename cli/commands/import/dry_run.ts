@@ -1,0 +1,109 @@
+// Shows what the import of a file would store, and predicts what it would replace and what would stop it.
+
+import type { Invocation } from "../../command.ts";
+import { connectFor } from "../../connect/connection.ts";
+import { EXIT, type ExitCode } from "../../exit_code.ts";
+import { clauseOf } from "../../failures.ts";
+import { counted } from "../../parse/units.ts";
+import { printableKey, shortened, shownPair } from "../../terminal/printable.ts";
+import { ImportSizes } from "../undo/footprints.ts";
+import { UndoCheck } from "../undo/undo_check.ts";
+import { needsEtcdApi } from "./beyond_limits.ts";
+import { explainFailure } from "./failure.ts";
+import type { Input } from "./input.ts";
+import { describeLeased } from "./pair.ts";
+import { refusalOf } from "./stored_form.ts";
+
+const KEYS_SHOWN = 10;
+/** A note cuts a key of this length. */
+const KEY_COLUMNS = 80;
+
+/** Reads an input to its end. Its result and its exit code do not depend on the cluster. */
+export async function dryRun(
+  invocation: Invocation,
+  { input: { format, notes, pairs }, skip, signal }: {
+    readonly input: Input;
+    readonly skip: number;
+    readonly signal: AbortSignal;
+  },
+): Promise<ExitCode> {
+  const { output, context: { stdout } } = invocation;
+  const first: string[] = [];
+  const refusals: string[] = [];
+  const sizes = new ImportSizes();
+  const counts = { read: 0, count: 0, leased: 0, refused: 0 };
+  try {
+    for await (const { pair } of pairs) {
+      if (counts.read++ < skip) continue;
+      if (pair.isLeased === true) {
+        counts.leased++;
+        continue;
+      }
+      if (counts.count++ < KEYS_SHOWN) {
+        const line = shownPair({ key: pair.key, raw: pair.value }, stdout);
+        first.push(shortened(line, stdout.columns));
+      }
+      if (output.isJson) continue;
+      sizes.add(pair);
+      const reason = needsEtcdApi(pair, format) ? null : refusalOf(pair);
+      if (reason !== null && counts.refused++ < KEYS_SHOWN) {
+        refusals.push(`would stop at ${shown(pair.key)} of line ${pair.line}: ${reason}`);
+      }
+    }
+  } catch (error) {
+    throw explainFailure({ before: 0, pair: undefined, error }, { signal, isDry: true });
+  }
+  const { count, leased, refused } = counts;
+  if (count > KEYS_SHOWN) first.push("…");
+  const text = `would store ${counted(count, "pair")}, read as ${format}${describeLeased(leased)}`;
+  await output.result({
+    json: { count, leased, format, notes },
+    text: [...first, text].join("\n"),
+  });
+  if (refused > KEYS_SHOWN) refusals.push(`and at ${counted(refused - KEYS_SHOWN, "more key")}`);
+  for (const note of refusals) await output.note(note);
+  if (count === 0 || output.isJson) return EXIT.ok;
+  for (const note of await askCluster(invocation, { sizes, signal })) await output.note(note);
+  return EXIT.ok;
+}
+
+/** Returns the notes that need the cluster, or the reason why they are missing. */
+async function askCluster(
+  invocation: Invocation,
+  { sizes, signal }: { readonly sizes: ImportSizes; readonly signal: AbortSignal },
+): Promise<string[]> {
+  const unchecked = "could not check which values it would replace";
+  const absent = new AbortController();
+  const stop = AbortSignal.any([signal, absent.signal]);
+  try {
+    const onAllRefused = () => absent.abort(new Error("No node is running"));
+    await using client = connectFor(invocation, { onAllRefused });
+    stop.addEventListener("abort", () => void client.close());
+    await client.describeNode({ signal: stop });
+    const check = await UndoCheck.begin(invocation, client);
+    const { footprint, existing } = await sizes.measure(client);
+    const replaced = footprint === null
+      ? `${unchecked}: The token may not read them`
+      : describeReplaced(existing);
+    const forbidden = check.forbiddenAmong(sizes.keys());
+    return [
+      replaced,
+      forbidden === null ? null : `would stop at ${shown(forbidden)}: The token may not write it`,
+      check.quotaWarning(footprint),
+      await check.forecast(footprint),
+    ].filter((note) => note !== null);
+  } catch (error) {
+    const reason = clauseOf(stop.aborted ? stop.reason : error);
+    return [`${unchecked}, nor the token and the quota: ${reason}`];
+  }
+}
+
+function describeReplaced(keys: readonly string[]): string | null {
+  if (keys.length === 0) return null;
+  const names = [...keys.slice(0, KEYS_SHOWN).map(shown), ...keys.length > KEYS_SHOWN ? ["…"] : []];
+  return `would replace ${counted(keys.length, "value")}: ${names.join(", ")}`;
+}
+
+function shown(key: string): string {
+  return shortened(printableKey(key), KEY_COLUMNS);
+}

@@ -1,0 +1,72 @@
+// The errors of an import from a file.
+
+import { KvError } from "@raftkv/client";
+import type { CliContext, InputFile } from "../../context.ts";
+import { EXIT } from "../../exit_code.ts";
+import { BadLine, clauseOf, CommandFailure, isInDoubt, reasonOf } from "../../failures.ts";
+import { printable } from "../../terminal/printable.ts";
+import type { ImportFailure } from "./importer.ts";
+import { BadPair } from "./pair.ts";
+import { describeStop } from "./stop_report.ts";
+
+/**
+ * Opens a file, or standard input for `-`, whose size is not known.
+ *
+ * @throws {CommandFailure} if it cannot be read
+ */
+export async function openSource(
+  context: CliContext,
+  path: string,
+): Promise<Pick<InputFile, "stream"> & { readonly sizeBytes?: number }> {
+  try {
+    return path === "-" ? { stream: context.stdin } : await context.openFile(path);
+  } catch (error) {
+    const reason = error instanceof Deno.errors.NotFound
+      ? "There is no such file"
+      : reasonOf(error);
+    throw new CommandFailure(`Cannot open "${path}": ${reason}`, { code: "file_not_readable" });
+  }
+}
+
+/** Returns a failure that names the place in the input and how to continue. */
+export function explainFailure(
+  { before, pair, error }: ImportFailure,
+  { stored = 0, unknown = 0, signal, isDry = false }: {
+    readonly isDry?: boolean;
+    readonly stored?: number;
+    readonly unknown?: number;
+    readonly signal: AbortSignal;
+  },
+): CommandFailure {
+  const isStopped = signal.aborted && error === signal.reason;
+  const what = isStopped
+    ? "Stopped"
+    : pair !== undefined
+    ? `Cannot store ${printable(pair.key)} of line ${pair.line}: ${clauseOf(error)}`
+    : error instanceof BadLine
+    ? `Cannot read line ${error.line}: ${error.message}`
+    : `Cannot read further: ${reasonOf(error)}`;
+  const past = isCausedByPair(error) && !isDry ? before + 1 : undefined;
+  return new CommandFailure(`${what}; ${describeStop({ done: before, stored, unknown }, past)}`, {
+    code: isStopped
+      ? "interrupted"
+      : error instanceof KvError || error instanceof CommandFailure
+      ? error.code
+      : "bad_line",
+    exitCode: unknown > 0 ? EXIT.unknown : EXIT.failed,
+  });
+}
+
+/** The refusals that the next pair need not meet. */
+const OF_ONE_PAIR: readonly string[] = [
+  "body_too_large",
+  "invalid_body",
+  "invalid_key",
+  "permission_denied",
+  "value_too_large",
+];
+
+function isCausedByPair(error: unknown): boolean {
+  return error instanceof BadPair ||
+    (error instanceof KvError && !isInDoubt(error) && OF_ONE_PAIR.includes(error.code));
+}
