@@ -36,6 +36,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, LoadCommand>>>> = 
     rollback: async () => (await import("./commands/rollback.ts")).rollbackCommand,
     compact: async () => (await import("./commands/compact.ts")).compactCommand,
     import: async () => (await import("./commands/import.ts")).importCommand,
+    sync: async () => (await import("./commands/sync.ts")).syncCommand,
     export: async () => (await import("./commands/export.ts")).exportCommand,
   },
   "State and members of a cluster": {

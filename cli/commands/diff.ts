@@ -6,9 +6,7 @@ import { responseJson } from "../terminal/output.ts";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import type { Sink } from "../context.ts";
-import { hexdumpDifference } from "../terminal/binary.ts";
-import { binaryOf, shownPair } from "../terminal/printable.ts";
+import { differenceLines } from "../terminal/difference.ts";
 import { DENO_KEY_HELP, prefixIn } from "../parse/keys.ts";
 import { MOMENT_HELP, parseMoment, revisionToRead } from "../parse/moment.ts";
 
@@ -51,19 +49,10 @@ async function diff(
     await output.write(
       output.isJson
         ? responseJson({ key, before: before ?? null, after: after ?? null })
-        : linesOf([before, after], context.stdout).join("\n"),
+        : differenceLines([before, after], context.stdout).join("\n"),
     );
   }
   return EXIT.ok;
-}
-
-function linesOf([before, after]: Difference, sink: Sink): readonly string[] {
-  const [old, current] = [before, after].map((entry) => entry && shownPair(entry, sink));
-  const lines = [...old ? [`- ${old}`] : [], ...current ? [`+ ${current}`] : []];
-  if (!sink.isTerminal || old !== current) return lines;
-  // Binary values may differ only in their unreadable parts.
-  const [first, second] = [before, after].map((entry) => entry && binaryOf(entry));
-  return first && second ? [...lines, ...hexdumpDifference([first, second], sink.columns)] : lines;
 }
 
 interface Comparison {

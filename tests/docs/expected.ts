@@ -34,6 +34,12 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
     prints: /^\d+ Map\(1\) \{ ["']config\/version["'] => 4 \}\n$/,
     isEndless: true,
   },
+  {
+    document: "docs/guides/configuration-from-git.md",
+    has: "kv.watch(",
+    prints: /^\{ ["']shop\/banner\.txt["']: ["']Welcome["'] \}\n$/,
+    isEndless: true,
+  },
   { document: "docs/guides/client.md", has: "tenants.put(", leaves: "tenants/acme" },
   {
     document: "docs/guides/client.md",

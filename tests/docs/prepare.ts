@@ -51,6 +51,12 @@ const PREPARATIONS: readonly (readonly [RegExp, (ground: Ground) => Promise<Plac
     await kv.deleteRange({ prefix: "config/" });
     await kv.put("config/version", 4);
   }],
+  [/watch\(\{ prefix: "shop\/"/, async ({ kv }) => void await kv.put("shop/banner.txt", "Welcome")],
+  [/mkdir -p config/, async ({ kv }) => void await kv.deleteRange({ prefix: "shop/" })],
+  [/rollback shop\/ --to 2 --until 3/, async ({ kv }) => {
+    const { modRevision } = (await kv.get("shop/app.json"))!;
+    return { "--to 2 --until 3": `--to ${modRevision - 1} --until ${modRevision}` };
+  }],
   [/raftkv import/, async ({ directory }) => {
     for (const [name, text] of Object.entries(EXPORTS)) {
       await Deno.writeTextFile(`${directory}/${name}`, text);

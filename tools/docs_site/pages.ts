@@ -27,6 +27,7 @@ export const GROUPS: readonly Group[] = [
     text: "Build",
     pages: [
       "docs/guides/client.md",
+      "docs/guides/configuration-from-git.md",
       "docs/guides/coordination.md",
       "docs/guides/deno-kv.md",
       "docs/guides/queues.md",
