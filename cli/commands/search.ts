@@ -1,5 +1,6 @@
 // `raftkv search`: finds text in keys and values.
 
+import { type Client, KvError } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
@@ -24,7 +25,7 @@ export const searchCommand: Command = {
     STALE_FLAG,
   ],
   details: [
-    "Prints each key that contains TEXT after PREFIX, or whose value contains it, with the " +
+    "Prints each key below PREFIX that contains TEXT, or whose value contains it, with the " +
     "part of the value that matches; get prints all of it. TEXT is case-sensitive and has no wildcards. " +
     "With --json, each key is one line of JSON.",
     SCAN_HELP,
@@ -52,7 +53,7 @@ async function search(invocation: Invocation, contains: string, argument = ""): 
   for (const prefix of prefixes) {
     for (let position = {}; count < countMax;) {
       const limit = Math.min(PAGE_KEYS, countMax - count);
-      const page = await client.search({ ...wanted, ...position, prefix, limit });
+      const page = await searchPage(client, { ...wanted, ...position, prefix, limit });
       if (page.items.length > 0) await output.write(page.items.map(line).join("\n"));
       count += page.items.length;
       if (page.next === null) break;
@@ -65,6 +66,16 @@ async function search(invocation: Invocation, contains: string, argument = ""): 
     );
   }
   return EXIT.ok;
+}
+
+/** Also finds a key by its full name, unless the node is of an earlier release. */
+async function searchPage(client: Client, options: Parameters<Client["search"]>[0]) {
+  try {
+    return await client.search({ ...options, wholeKey: true });
+  } catch (error) {
+    if (!(error instanceof KvError && error.code === "invalid_argument")) throw error;
+    return await client.search(options);
+  }
 }
 
 function lineOf({ key, preview }: { readonly key: string; readonly preview?: string }): string {

@@ -62,6 +62,8 @@ Deno.test("du and search list more than a page, the past, and keys that could mi
     ]);
     assertEquals(await out("search 699 --keys-only"), "n/699/a\nn/699/b\n");
     assertEquals(JSON.parse(await out("search 699 n/699/ --json")).preview, "699");
+    assertEquals(await out("search n/699/a n/699/ --keys-only"), "n/699/a\n");
+    assertEquals(await out("search n/ n/699/ --keys-only"), "");
     await kv.put("far/text", `${"é".repeat(500)}xneedle`);
     await kv.put(
       "far/bytes",
@@ -107,3 +109,15 @@ Deno.test("a token gets the sizes of what it may read, and of nothing else", asy
     assertEquals(await outcomeOf(tenant.sizes({ prefix })), "permission_denied");
   }
 });
+
+Deno.test("search works with a node that does not know full names", () =>
+  withNode(async ({ kv, env }) => {
+    await kv.put("users/77", "Ada");
+    const options = { hostname: "127.0.0.1", port: 0, onListen() {} };
+    await using old = Deno.serve(options, ({ url }) => {
+      const { pathname, search } = new URL(url);
+      return fetch(env.RAFTKV_ENDPOINTS + pathname + search.replace("wholeKey", "unknown"));
+    });
+    const { stdout } = await raftkv(["search", "Ada", "--node", `127.0.0.1:${old.addr.port}`]);
+    assertEquals(stdout, "users/77 = Ada\n");
+  }));

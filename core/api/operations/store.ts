@@ -51,6 +51,10 @@ export const STORE_OPERATIONS = {
       contains: "string",
       /** Whether to search the values too. */
       values: "boolean?",
+      /** Whether a match in a key may begin in the prefix, so that a key's full name finds it. */
+      wholeKey: "boolean?",
+      /** Whether to ignore the case of Latin, Greek and Cyrillic letters. */
+      ignoreCase: "boolean?",
     },
     response: "ScanPage",
   },

@@ -4,11 +4,11 @@ import * as z from "zod";
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import { unescapeBytes } from "@raftkv/core/codec";
-import { type Key, KEY_FIRST, keyToBytes, STORED_KEY_BYTES_MAX } from "@raftkv/core/kv";
+import { type Key, KEY_FIRST, STORED_KEY_BYTES_MAX } from "@raftkv/core/kv";
 import { readChanges, readDiff } from "./changes.ts";
 import { readFolder } from "./folder.ts";
 import { foldersField, itemsFields, neighbourFields } from "./listing.ts";
-import { finderOf } from "./matcher.ts";
+import { finderFor } from "./matcher.ts";
 import { type Position, takePage } from "./paging.ts";
 import { Scan } from "./scan.ts";
 import { matchesOf } from "./search.ts";
@@ -90,14 +90,29 @@ export const search = operation("search", {
         "The string to find, compared by bytes. Deno KV data is also searched as people see it.",
     }),
     values: flag.optional().meta({ description: "Whether to search the values too." }),
+    wholeKey: flag.optional().meta({
+      description:
+        "Whether a match in a key may begin in the prefix, so that a key's full name finds it.",
+    }),
+    ignoreCase: flag.optional().meta({
+      description: "Whether to ignore the case of Latin, Greek and Cyrillic letters.",
+    }),
   },
   failures,
-  call: ({ contains, values = false, details = false, ...request }) => {
+  call: (fields) => {
+    const {
+      contains,
+      values = false,
+      wholeKey = false,
+      ignoreCase = false,
+      details = false,
+      ...request
+    } = fields;
     const bounds = boundsOf(request);
     return scanCall(request, async (scan, scope) => {
-      const wanted = { ...scope, ...bounds, contains, values };
+      const wanted = { ...scope, ...bounds, contains, values, wholeKey, ignoreCase };
       const page = await takePage(matchesOf(scan, wanted), wanted);
-      const indexIn = values ? finderOf(keyToBytes(contains)) : undefined;
+      const indexIn = values ? finderFor(wanted) : undefined;
       const items = await itemsFields(scan, page.entries, { ...scope, details, indexIn });
       return `{${items},${neighbourFields(page)}}`;
     });

@@ -16,6 +16,7 @@ import {
 import { decodeUtf8 } from "@raftkv/core/codec";
 import { type Key, keyToBytes, type KvRecord } from "@raftkv/core/kv";
 import { keyText } from "../../json/kv_json.ts";
+import { foldCase } from "./fold_case.ts";
 import { readableJsonOf } from "./readable_json.ts";
 import type { Scan } from "./scan.ts";
 
@@ -26,6 +27,9 @@ export interface Wanted {
   readonly contains: Key;
   /** Whether a key also matches by its value. */
   readonly values: boolean;
+  /** Whether a match in a key may begin in the prefix. It still ends behind it. */
+  readonly wholeKey: boolean;
+  readonly ignoreCase: boolean;
 }
 
 /** The tests of one search. */
@@ -43,7 +47,7 @@ export class Matcher {
   constructor(wanted: Wanted) {
     this.#wanted = wanted;
     this.#text = keyText(wanted.contains);
-    const indexIn = finderOf(keyToBytes(wanted.contains));
+    const indexIn = finderFor(wanted);
     this.#isFoundIn = (value) => indexIn(value) >= 0;
     this.#named = maybeKey(this.#text);
     this.#isWord = /^[\p{L}\p{N}_]+$/u.test(this.#text);
@@ -54,8 +58,12 @@ export class Matcher {
 
   /** Whether the stored bytes contain the string, with or without the escapes of JSON. */
   matchesStored(record: KvRecord): boolean {
-    const { prefix, contains, values } = this.#wanted;
-    if (record.key.includes(contains, prefix.length)) return true;
+    const { prefix, contains, values, wholeKey, ignoreCase } = this.#wanted;
+    const start = wholeKey ? Math.max(0, prefix.length - contains.length + 1) : prefix.length;
+    const isInKey = ignoreCase
+      ? this.#isFoundIn(keyToBytes(record.key).subarray(start))
+      : record.key.includes(contains, start);
+    if (isInKey) return true;
     if (!values) return false;
     if (this.#isFoundIn(record.value)) return true;
     const readable = readableJsonOf(record);
@@ -101,6 +109,13 @@ function maybeKey(text: string): DenoKey | null {
   } catch {
     return null;
   }
+}
+
+/** Returns a search for the first place of the wanted string in a value, or -1. */
+export function finderFor({ contains, ignoreCase }: Wanted): (value: Uint8Array) => number {
+  if (!ignoreCase) return finderOf(keyToBytes(contains));
+  const indexIn = finderOf(foldCase(keyToBytes(contains)));
+  return (value) => indexIn(foldCase(value));
 }
 
 /**

@@ -33,9 +33,18 @@ export const SCANS: Workload = {
       }
 
       // No value has a slash, so the search reads them all and finds only keys.
-      const text = `/${user.draw.between(0, 200)}`;
-      const { items } = await browse<SearchAnswer>("search", `&contains=${text}&values=true`);
-      const matches = keys.filter(({ key }) => key.includes(text, PREFIX.length)).slice(0, LIMIT);
+      const number = user.draw.between(0, 200);
+      const [text, start, flags] = number % 2 === 0
+        ? [`/${number}`, PREFIX.length, ""]
+        : [`${PREFIX}${number}`.toUpperCase(), 0, "&wholeKey=true&ignoreCase=true"];
+      const { items } = await browse<SearchAnswer>(
+        "search",
+        `&contains=${text}&values=true${flags}`,
+      );
+      const matches = keys.filter(({ key }) => key.includes(text.toLowerCase(), start)).slice(
+        0,
+        LIMIT,
+      );
       assertEquals(items.map(({ key }) => key), matches.map(({ key }) => key));
 
       const from = Math.max(1, revision - user.draw.size(500));
