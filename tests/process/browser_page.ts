@@ -50,6 +50,11 @@ export class BrowserPage implements AsyncDisposable {
     await devTools.send("Network.setCacheDisabled", { cacheDisabled: true });
   }
 
+  /** Makes the next request for such a URL fail. */
+  async refuseOnce(url: RegExp): Promise<void> {
+    await this.#page.route(url, (route: Playwright) => route.abort(), { times: 1 });
+  }
+
   /** Loads a URL as a new document, also if only its fragment differs. */
   async goto(url: string): Promise<void> {
     await this.#page.goto("about:blank");
@@ -126,7 +131,7 @@ export class BrowserPage implements AsyncDisposable {
       page.getByLabel(name, { exact: true }).or(page.getByText(name, { exact: true })),
     );
     return page.locator("dialog:modal, body:not(:has(dialog:modal))")
-      .locator(":is(a, button, input, select, summary, textarea):not(:disabled):visible")
+      .locator(":is(a, button, input, select, summary, [role=textbox]):not(:disabled):visible")
       .and(named).first();
   }
 }

@@ -6,10 +6,24 @@ import { PAGES } from "../../tools/page/build.ts";
 import { slow } from "../support/needs.ts";
 
 const EXPECTED = {
-  dashboard: { kilobytes: 72, packages: ["diff", "preact"] },
+  dashboard: {
+    kilobytes: 74,
+    packages: [
+      "@codemirror",
+      "@lezer",
+      "@marijn/find-cluster-break",
+      "crelt",
+      "diff",
+      "jsonc-parser",
+      "preact",
+      "style-mod",
+      "w3c-keyname",
+      "yaml",
+    ],
+  },
   playground: { kilobytes: 100, packages: ["@noble/hashes", "preact"] },
 };
-const LOADED_ON_DEMAND = ["seed.js", "rules.json", "licenses.txt"];
+const LOADED_ON_DEMAND = ["editor.js", "seed.js", "rules.json", "licenses.txt"];
 
 for (const [page, { kilobytes, packages }] of Object.entries(EXPECTED)) {
   slow.test(`the ${page} loads less than ${kilobytes} KB, and has licence notices`, async () => {
@@ -18,7 +32,11 @@ for (const [page, { kilobytes, packages }] of Object.entries(EXPECTED)) {
       .map(([, text]) => gzipSync(text, { level: 9 }).length);
     assertLess(sizes.reduce((sum, size) => sum + size), kilobytes * 1_000);
     const notices = files["licenses.txt"] ?? "";
-    assertEquals([...notices.match(/^\S+(?=@\d)/gm) ?? []], packages);
+    // CodeMirror consists of many packages.
+    const names = notices.match(/^\S+(?=@\d)/gm)?.map((name) =>
+      name.replace(/^(@codemirror|@lezer)\/.*/, "$1")
+    );
+    assertEquals([...new Set(names)], packages);
     assertMatch(notices, /Copyright .* Jason Miller/);
   });
 }

@@ -4,7 +4,7 @@ import { cpSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { ROOT, scratchDirectory, step } from "../build_step.ts";
 import { bundle } from "../bundle/bundler.ts";
-import { NOTICES } from "../bundle/notices.ts";
+import { joinNotices, NOTICES } from "../bundle/notices.ts";
 import { addBugs } from "./bugs.ts";
 import type { PageFiles } from "./page_module.ts";
 import { readRuleBook } from "./rule_book.ts";
@@ -28,11 +28,18 @@ export const PAGES: ReadonlyMap<string, () => Promise<PageFiles>> = new Map([
 
 /** Builds the files of the dashboard. */
 export async function buildDashboard(): Promise<PageFiles> {
+  const main = await bundleScripts(["web/dashboard/main.tsx"], ROOT);
+  const editor = await bundleScripts(
+    ["--config=web/editor/deno.json", "web/editor/editor.ts"],
+    ROOT,
+  );
   return {
     "index.html": read("web/dashboard/index.html"),
     "icon.svg": read("web/dashboard/icon.svg"),
     "style.css": await bundleStyle("web/dashboard/style.css"),
-    ...await bundleScripts(["web/dashboard/main.tsx"], ROOT),
+    ...main,
+    ...editor,
+    [NOTICES]: joinNotices([main[NOTICES]!, editor[NOTICES]!]),
   };
 }
 

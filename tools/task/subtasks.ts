@@ -8,6 +8,10 @@ export const SUBTASKS = {
   check: {
     types: ["Check the types of all files", "check -q ."],
     core: ["Check the types of core/ without Deno's", "check -q core"],
+    editor: [
+      "Check the types of web/editor/, which has its own packages",
+      "check -q --config=web/editor/deno.json web/editor",
+    ],
     snippets: ["Check the types of code in documents", "run -A tools/check_packages.ts examples"],
     lint: ["Apply Deno's lint rules and our own", "run -A tools/lint.ts"],
     format: ["Check the formatting", "fmt --check"],
@@ -81,6 +85,7 @@ export const SUBTASKS = {
     isolation: ["Measure waits beside expensive requests", "run -A bench/isolation_bench.ts"],
     memory: ["Measure the resident memory of three nodes", "run -A bench/memory.ts"],
     large: ["Compare stores of a million keys", "run -A bench/compare.ts --setup large"],
+    sync: ["Measure raftkv sync of 1,000 and 10,000 files", "run -A bench/sync.ts"],
     install: ["Measure the size and time of each way to install", "run -A bench/install.ts"],
   },
   record: {

@@ -12,6 +12,9 @@ export const PAGES = {
   access: "Access",
 } as const;
 
+/** The characters at which folders can end, besides the usual slash. */
+export const DELIMITERS = [":", "."] as const;
+
 /** A view. */
 export interface Route {
   readonly page: keyof typeof PAGES;
@@ -24,6 +27,10 @@ export interface Route {
   readonly key?: string | undefined;
   /** The text to search for. */
   readonly search?: string | undefined;
+  /** Defined if the search tells upper from lower case. */
+  readonly match?: "case" | undefined;
+  /** The end of a folder's name; a slash if undefined. */
+  readonly delimiter?: typeof DELIMITERS[number] | undefined;
   /** The last item of the previous page of a list. */
   readonly after?: string | undefined;
   /** The first item of the next page of a list. */
@@ -53,6 +60,8 @@ export function parseRoute(fragment: string): Route {
     prefix: text("prefix"),
     key: text("key"),
     search: text("search"),
+    match: text("match") === "case" ? "case" : undefined,
+    delimiter: DELIMITERS.find((each) => each === text("delimiter")),
     after: text("after"),
     before: text("before"),
     sort: text("sort") === "size" ? "size" : undefined,
@@ -67,8 +76,8 @@ export function hrefOf({ page, ...fields }: Route): string {
 }
 
 /** Returns the link to a key in its folder. */
-export function hrefOfKey(key: string, revision?: number): string {
-  return hrefOf({ page: "keys", prefix: folderOf(key), key, revision });
+export function hrefOfKey(key: string, delimiter?: Route["delimiter"]): string {
+  return hrefOf({ page: "keys", prefix: folderOf(key, delimiter), key, delimiter });
 }
 
 /** Returns a query with its question mark, without the fields that are undefined or empty. */

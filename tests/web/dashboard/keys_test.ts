@@ -8,7 +8,7 @@ import { hrefOfKey } from "../../../web/dashboard/route.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { needs } from "../../support/needs.ts";
-import { CLOSED } from "./scene.ts";
+import { CLOSED, EDITOR } from "./scene.ts";
 
 interface Scene {
   readonly kv: Client;
@@ -137,9 +137,9 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await page.click("Save");
     await page.shows("dialog", /This key exists/);
     await page.click("Cancel");
-    await page.waitFor(`!document.querySelector("textarea")`);
+    await page.waitFor(CLOSED);
     await page.click("New key");
-    await page.waitFor(`document.querySelector("textarea")?.value === ""`);
+    await page.waitFor(`${EDITOR}?.querySelector(".cm-content").textContent === ""`);
     await page.click("Cancel");
   },
 

@@ -21,6 +21,9 @@ export type Steps = Readonly<Record<string, (scene: Scene) => Promise<void>>>;
 /** The expression that holds once a dialog has made its change. */
 export const CLOSED = `!document.querySelector("dialog")`;
 
+/** The expression for the shadow root of the editor. */
+export const EDITOR = `document.querySelector(".code-field section")?.shadowRoot`;
+
 /** Writes a multiple of 1,000 keys into 200 folders below `many/`. */
 export async function fill({ client }: ServedNode, keys: number): Promise<void> {
   const write = (first: number) => {

@@ -34,12 +34,7 @@ Deno.test("a value that is edited without a change is stored as it was", async (
   );
   await fc.assert(
     fc.asyncProperty(values, fc.constantFrom("a", "deno/a/'b'"), async (value, key) => {
-      const { text, ...rest } = draftOf(value, key);
-      // A text area changes line breaks.
-      await put(
-        "/v1/kv/a",
-        `{${valueFields(parseDraft({ text: text.replace(/\r\n?/g, "\n"), ...rest }))}}`,
-      );
+      await put("/v1/kv/a", `{${valueFields(parseDraft(draftOf(value, key)))}}`);
       const response = await request("/v1/kv/a", {
         headers: { accept: "application/octet-stream" },
       });
@@ -58,7 +53,8 @@ Deno.test("another form shows the same value, or is refused", () => {
     ["text", '"a"', "json", '"\\"a\\""'],
     ["text", "12", "json", "12"],
     ["json", "[1,2]", "text", "[1,2]"],
-    ["text", "a\r\nb\n", "text", undefined],
+    ["bytes", "a\r\nb\n", "text", "a\r\nb\n"],
+    ["bytes", "a\rb", "text", undefined],
     ["bytes", "\0", "text", undefined],
   ];
   for (const [from, text, to, shown] of table) {

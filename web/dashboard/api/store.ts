@@ -96,9 +96,14 @@ export async function readEntry(
 /**
  * Commits all writes, or none.
  *
+ * @param options `conflict` is the reason to give if a key does not have its expected revision.
  * @throws {Error} if a key does not have its expected revision, or the request fails
  */
-export async function commit(writes: readonly Write[], idempotencyKey: string): Promise<Commit> {
+export async function commit(
+  writes: readonly Write[],
+  idempotencyKey: string,
+  { conflict = "Another write to the key came first" } = {},
+): Promise<Commit> {
   const compare = writes.map(({ key, expected }) => ({ key, target: "mod", value: expected }));
   const success = writes.map((write) => new RawValue(operationOf(write)));
   const txn = { compare, success, idempotencyKey, explain: true };
@@ -108,7 +113,7 @@ export async function commit(writes: readonly Write[], idempotencyKey: string): 
   if (writes.length > 0) await read("range", applied).catch(() => {});
   if (!succeeded) {
     const isCreation = writes.length === 1 && writes[0]!.expected === 0;
-    const reason = isCreation ? "This key exists" : "Another write to the key came first";
+    const reason = isCreation ? "This key exists" : conflict;
     throw new Error(`Nothing was written: ${reason}`);
   }
   return {

@@ -2,7 +2,6 @@
 
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
-import { WriteCard } from "../cluster/write_card.tsx";
 import { nameOfKey, nameOfPrefix, prefixOfText } from "../keys/names.ts";
 import { hrefOf, hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
@@ -15,7 +14,7 @@ import { KeyHistory, PrefixHistory } from "./revision_list.tsx";
 
 /** Shows the history of a prefix, or of one key. */
 export function ChangesPage(): JSX.Element {
-  const { route: { key, from }, lastCommit } = useSession();
+  const { route: { key, from } } = useSession();
   return (
     <>
       <Toolbar />
@@ -33,7 +32,6 @@ export function ChangesPage(): JSX.Element {
           {from === undefined
             ? <p class="placeholder quiet">Choose a change to see or undo it.</p>
             : <DiffCard from={from} />}
-          {lastCommit && <WriteCard />}
         </div>
       </div>
     </>

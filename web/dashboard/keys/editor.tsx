@@ -1,15 +1,19 @@
 // The dialog that writes a key, unless somebody else has changed it meanwhile.
 
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
-import { databaseOf, HIDDEN_KEY_WARNING, isHiddenFromPrograms } from "@raftkv/core/deno-kv";
+import { useMemo, useState } from "preact/hooks";
+import { databaseOf } from "@raftkv/core/deno-kv";
 import { type Commit, commit, type Entry } from "../api/store.ts";
 import { ValueDiff } from "../changes/value_diff.tsx";
 import { hrefOfKey } from "../route.ts";
+import { useSession } from "../session.ts";
 import { Dialog } from "../ui/dialog.tsx";
 import { Choice, DurationField, type FormFields, secondsIn } from "../ui/form.tsx";
+import { CodeField } from "./code_field.tsx";
 import { convert } from "./conversion.ts";
-import { keyOfText, nameOfKey } from "./names.ts";
+import { KeyField } from "./key_field.tsx";
+import { keyOfText, maybeKeyOfText, nameOfKey } from "./names.ts";
+import { holdsJson, isJson, syntaxOf } from "./syntax.ts";
 import { type Edit, type Subject, useEdit } from "./unsaved.ts";
 import { formsOf, parseDraft, type ValueForm } from "./value.ts";
 
@@ -24,7 +28,8 @@ export function Editor({ name, isNew, latest, onClose }: Subject & {
 }): JSX.Element {
   const { edit, isResumed, update, discard } = useEdit({ name, isNew }, latest);
   const { base, typedKey, source, draft, expiry = base?.lease ? "lease" : "never" } = edit;
-  const key = isNew ? maybeKey(typedKey, name) : name;
+  const key = isNew ? maybeKeyOfText(typedKey, name) : name;
+  const { delimiter } = useSession().route;
 
   async function save(idempotencyKey: string, fields: FormFields): Promise<Commit> {
     const key = isNew ? keyOfText(typedKey, name) : name;
@@ -34,7 +39,7 @@ export function Editor({ name, isNew, latest, onClose }: Subject & {
     const value = { ...untouched ?? parseDraft(draft), lease, ttl: secondsIn(fields) };
     const done = await commit([{ key, expected: base?.modRevision ?? 0, value }], idempotencyKey);
     discard();
-    if (isNew) location.hash = hrefOfKey(key);
+    if (isNew) location.hash = hrefOfKey(key, delimiter);
     return done;
   }
 
@@ -43,18 +48,20 @@ export function Editor({ name, isNew, latest, onClose }: Subject & {
       title={isNew ? "New key" : `Edit ${nameOfKey(name)}`}
       verb="Save"
       change={save}
+      fillsWindow
       onCancel={discard}
       onClose={onClose}
     >
       {isResumed && <p class="quiet">This is your unsaved draft. Cancel discards it.</p>}
       {isNew && (
         <KeyField
+          label="Key"
           text={typedKey}
-          stored={key}
+          folder={name}
           onInput={(typedKey) => update({ typedKey })}
         />
       )}
-      <ValueFields edit={edit} isOfDeno={databaseOf(key ?? name) !== null} onChange={update} />
+      <ValueFields edit={edit} name={key ?? name} isNew={isNew} onChange={update} />
       <Choice<string>
         legend="Expires"
         options={base?.lease ? EXPIRIES_OF_LEASED : EXPIRIES}
@@ -75,13 +82,18 @@ export function Editor({ name, isNew, latest, onClose }: Subject & {
   );
 }
 
-function ValueFields({ edit: { source, draft }, isOfDeno, onChange }: {
+function ValueFields({ edit: { base, source, draft }, name, isNew, onChange }: Subject & {
   readonly edit: Edit;
-  readonly isOfDeno: boolean;
   readonly onChange: (changes: Partial<Edit>) => void;
 }): JSX.Element {
   const [refused, setRefused] = useState<ValueForm | null>(null);
-  const forms = formsOf(isOfDeno || draft.form === "deno");
+  const forms = formsOf(databaseOf(name) !== null || draft.form === "deno");
+  const wasJson = useMemo(() => holdsJson(base), [base]);
+  // The form JSON refuses such a text, but the form Text would store it.
+  const isBroken = useMemo(() => wasJson && draft.form === "text" && !isJson(draft.text), [
+    wasJson,
+    draft,
+  ]);
 
   function onInput(text: string): void {
     const typed = { ...draft, text };
@@ -97,15 +109,17 @@ function ValueFields({ edit: { source, draft }, isOfDeno, onChange }: {
 
   return (
     <>
-      <label>
-        Value
-        <textarea
-          rows={9}
-          value={draft.text}
-          placeholder={draft.form === "deno" ? EXAMPLE : undefined}
-          onInput={({ currentTarget }) => onInput(currentTarget.value)}
-        />
-      </label>
+      <CodeField
+        label="Value"
+        text={draft.text}
+        syntax={syntaxOf(draft, { key: name, wasJson })}
+        placeholder={draft.form === "deno" ? EXAMPLE : ""}
+        takesFocus={!isNew}
+        onInput={onInput}
+      />
+      <div role="status">
+        {isBroken && <p class="notice warning">This text was valid JSON, and no longer is.</p>}
+      </div>
       <Choice legend="Store as" options={forms} chosen={draft.form} onChoose={onChoose} />
       {refused && (
         <p class="notice warning" role="alert">
@@ -118,36 +132,3 @@ function ValueFields({ edit: { source, draft }, isOfDeno, onChange }: {
 }
 
 const EXAMPLE = '{ name: "Zoë", created: 2026-01-31T12:00:00Z, roles: Set { "admin" } }';
-
-function KeyField({ text, stored, onInput }: {
-  readonly text: string;
-  /** The store's key for the text; null while that is malformed. */
-  readonly stored: string | null;
-  readonly onInput: (text: string) => void;
-}): JSX.Element {
-  return (
-    <>
-      <label>
-        Key{" "}
-        <input
-          value={text}
-          required
-          onInput={({ currentTarget }) => onInput(currentTarget.value)}
-        />
-      </label>
-      <div role="status">
-        {stored !== null && isHiddenFromPrograms(stored) && (
-          <p class="notice warning">{HIDDEN_KEY_WARNING}</p>
-        )}
-      </div>
-    </>
-  );
-}
-
-function maybeKey(text: string, folder: string): string | null {
-  try {
-    return keyOfText(text, folder);
-  } catch {
-    return null;
-  }
-}

@@ -16,6 +16,7 @@ import { Loaded } from "../ui/loaded.tsx";
 import { RevisionTime } from "../ui/time.tsx";
 import { useStoreQuery } from "../ui/use_query.ts";
 import { Author } from "./author.tsx";
+import { CopyButtons } from "./copy_key.tsx";
 import { Editor } from "./editor.tsx";
 import { nameOfKey } from "./names.ts";
 import { isUnsaved } from "./unsaved.ts";
@@ -52,7 +53,9 @@ function OpenKey({ name }: { readonly name: string }): JSX.Element {
   const [toDelete, setToDelete] = useState<Entry | null>(null);
   const entry = query.value ?? null;
   const mayWrite = entry !== null && revision === undefined && covers(node.permissions.write, name);
-  const mayEdit = mayWrite && entry.bytes.length <= VALUE_BYTES_MAX;
+  const isChangeable = entry !== null && revision === undefined &&
+    entry.bytes.length <= VALUE_BYTES_MAX;
+  const mayEdit = mayWrite && isChangeable;
   // A draft outlasts the deletion of its key.
   const hasDraft = query.value !== undefined && revision === undefined &&
     isUnsaved({ name, isNew: false });
@@ -60,6 +63,7 @@ function OpenKey({ name }: { readonly name: string }): JSX.Element {
     <div class="row">
       <a href={hrefOf({ ...route, key: undefined })}>Close</a>
       <a href={hrefOf({ page: "changes", key: name })}>History</a>
+      {isChangeable && <CopyButtons name={name} entry={entry} />}
       {mayWrite && <button type="button" onClick={() => setToDelete(entry)}>Delete</button>}
       {(mayEdit || hasDraft) && (
         <button

@@ -16,8 +16,15 @@ const SCANNED_KEYS_PER_TICK = 20_000;
 
 /** Lists the folder of the view by name. The sizes of its folders follow, since they take longer. */
 export function FolderList(): JSX.Element {
-  const { prefix, after, before, revision } = useSession().route;
-  const fields = { prefix, startAfter: after, endBefore: before, revision, collapse: true };
+  const { prefix, after, before, revision, delimiter } = useSession().route;
+  const fields = {
+    prefix,
+    startAfter: after,
+    endBefore: before,
+    revision,
+    delimiter,
+    collapse: true,
+  };
   // Counts in the past may take all keys.
   const load = () => (revision === undefined ? read : scan)("folder", { ...fields, details: true });
   const query = useStoreQuery(load, { key: [fields], revision });
@@ -44,13 +51,13 @@ export function FolderList(): JSX.Element {
 
 /** Lists the largest keys and folders in the folder of the view. */
 export function LargestList(): JSX.Element {
-  const { prefix, revision } = useSession().route;
+  const { prefix, revision, delimiter } = useSession().route;
   const count = () => read("range", { prefix, countOnly: true });
   const { value: present } = useStoreQuery(count, { key: [prefix] });
   const keys = present && "count" in present ? present.count : Infinity;
-  const load = () => scan("sizes", { prefix, revision, collapse: true });
+  const load = () => scan("sizes", { prefix, revision, delimiter, collapse: true });
   return (
-    <Loaded query={useScan(load, { key: [prefix, revision], keys })}>
+    <Loaded query={useScan(load, { key: [prefix, revision, delimiter], keys })}>
       {(page) => {
         const listed = page.folders.reduce((sum, { count }) => sum + count, page.items.length);
         return (
@@ -69,9 +76,18 @@ export function LargestList(): JSX.Element {
 
 /** Lists the matches of the view's search. It reads every key, so only own writes repeat it. */
 export function SearchList(): JSX.Element {
-  const { route: { prefix, after, before, revision, search = "" }, lastCommit } = useSession();
-  const fields = { prefix, startAfter: after, endBefore: before, revision, contains: search };
-  const load = () => scan("search", { ...fields, values: true, details: true });
+  const { route, lastCommit } = useSession();
+  const { prefix, after, before, revision, search = "", match } = route;
+  const ignoreCase = match === undefined;
+  const fields = {
+    prefix,
+    startAfter: after,
+    endBefore: before,
+    revision,
+    contains: search,
+    ignoreCase,
+  };
+  const load = () => scan("search", { ...fields, wholeKey: true, values: true, details: true });
   return (
     <Loaded query={useQuery(load, { key: [fields], version: lastCommit })}>
       {(page) => (
@@ -79,6 +95,7 @@ export function SearchList(): JSX.Element {
           <p class="quiet" role="status">
             {counted(page.items.length, "match", "matches")}
             {(page.next ?? page.previous) && " on this page"}
+            {page.items.length === 0 && search.includes("*") && ". A * is no wildcard."}
           </p>
           <KeyTable {...page} folders={[]} />
           <Pager previous={page.previous} next={page.next} />

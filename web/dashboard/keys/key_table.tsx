@@ -47,12 +47,12 @@ export function KeyTable(props: TableProps): JSX.Element | null {
 
 function Row({ entry, table }: { readonly entry: Entry; readonly table: TableProps }): JSX.Element {
   const { route } = useSession();
-  const { prefix: parent = "", revision, sort } = route;
+  const { prefix: parent = "", revision, sort, delimiter } = route;
   const { totalBytes, earliestMs } = table;
   const name = nameOf(entry);
   const isKey = "key" in entry;
   const href = hrefOf(
-    isKey ? { ...route, key: name } : { page: "keys", prefix: name, revision, sort },
+    isKey ? { ...route, key: name } : { page: "keys", prefix: name, revision, sort, delimiter },
   );
   const bytes = totalBytes === undefined ? entry.sizeBytes : entry.memoryBytes;
   // No request can name what is not UTF-8, as etcd's API may write.
@@ -62,7 +62,7 @@ function Row({ entry, table }: { readonly entry: Entry; readonly table: TablePro
       <td>
         <a {...link}>
           <Icon name={isKey ? "key" : "folder"} />
-          <code>{nameWithin(parent, name, { isFolder: !isKey })}</code>
+          <code>{nameWithin(parent, name, { isFolder: !isKey, delimiter })}</code>
           {link === null && <small>not UTF-8</small>}
           {isKey && entry.lease && <small>expires</small>}
         </a>

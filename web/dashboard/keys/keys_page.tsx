@@ -3,9 +3,8 @@
 import { useState } from "preact/hooks";
 import type { JSX } from "preact";
 import { Rollback } from "../changes/rollback.tsx";
-import { WriteCard } from "../cluster/write_card.tsx";
 import { coveredParts, covers } from "../permissions.ts";
-import { hrefOf } from "../route.ts";
+import { DELIMITERS, hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Form } from "../ui/form.tsx";
@@ -20,7 +19,7 @@ import { QuotaNote } from "./quota_note.tsx";
 
 /** Shows the keys. */
 export function KeysPage(): JSX.Element {
-  const { route, node: { permissions }, lastCommit } = useSession();
+  const { route, node: { permissions } } = useSession();
   const { prefix = "", key, revision } = route;
   const [isCreating, setCreating] = useState(false);
   const [isChoosingTime, setChoosingTime] = useState(false);
@@ -55,7 +54,6 @@ export function KeysPage(): JSX.Element {
         </Card>
         <div class="stack">
           {key !== undefined && <KeyCard key={key} name={key} />}
-          {lastCommit && revision === undefined && <WriteCard />}
         </div>
       </div>
       {isCreating && (
@@ -73,7 +71,7 @@ export function KeysPage(): JSX.Element {
 /** Shows the list of the view, with the controls that choose it. */
 function Folder(): JSX.Element {
   const { route } = useSession();
-  const { prefix, search, sort } = route;
+  const { prefix, search, sort, delimiter, match } = route;
   const firstPage = { ...route, after: undefined, before: undefined };
   const sortedBy = (order: typeof sort, title: string) => (
     <a href={hrefOf({ ...firstPage, sort: order })} aria-current={sort === order}>{title}</a>
@@ -86,6 +84,33 @@ function Folder(): JSX.Element {
             {sortedBy(undefined, "By name")}
             {sortedBy("size", "Largest first")}
           </div>
+        )}
+        {search === undefined && (
+          <label class="inline">
+            Folders end at
+            <select
+              aria-label="Folders end at"
+              onChange={({ currentTarget: { value } }) =>
+                location.hash = hrefOf({
+                  ...firstPage,
+                  delimiter: DELIMITERS.find((each) => each === value),
+                })}
+              value={delimiter ?? "/"}
+            >
+              {["/", ...DELIMITERS].map((each) => <option key={each}>{each}</option>)}
+            </select>
+          </label>
+        )}
+        {search !== undefined && (
+          <label class="inline">
+            <input
+              type="checkbox"
+              checked={match === "case"}
+              onChange={() =>
+                location.hash = hrefOf({ ...firstPage, match: match ? undefined : "case" })}
+            />
+            Match case
+          </label>
         )}
         <Form
           key={prefix}
@@ -134,12 +159,14 @@ function FolderActions(): JSX.Element {
 }
 
 function Breadcrumbs(): JSX.Element {
-  const { prefix = "", revision, sort } = useSession().route;
+  const { prefix = "", revision, sort, delimiter } = useSession().route;
   return (
     <span class="row breadcrumbs">
-      <a href={hrefOf({ page: "keys", revision, sort })}>All keys</a>
-      {crumbsOf(prefix).map(({ prefix, name }) => (
-        <a key={prefix} href={hrefOf({ page: "keys", prefix, revision, sort })}>{name}</a>
+      <a href={hrefOf({ page: "keys", revision, sort, delimiter })}>All keys</a>
+      {crumbsOf(prefix, delimiter).map(({ prefix, name }) => (
+        <a key={prefix} href={hrefOf({ page: "keys", prefix, revision, sort, delimiter })}>
+          {name}
+        </a>
       ))}
     </span>
   );

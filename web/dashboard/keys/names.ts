@@ -27,23 +27,35 @@ export function nameOfPrefix(prefix: string): string {
   return shortened(name, NAME_LENGTH_MAX);
 }
 
-/** Returns the name of a key, or of a folder that ends in a slash, in the list of a prefix. */
-export function nameWithin(prefix: string, key: string, { isFolder = false } = {}): string {
+/** Returns the name of a key, or of a folder, in the list of a prefix. */
+export function nameWithin(
+  prefix: string,
+  key: string,
+  { isFolder = false, delimiter }: {
+    readonly isFolder?: boolean;
+    readonly delimiter?: string | undefined;
+  } = {},
+): string {
   const database = databaseOf(prefix);
-  if (denoKeyOf(isFolder ? key.slice(0, -1) : key) === null) {
-    return shortened(distinct(key.slice(folderOf(prefix).length) || key), NAME_LENGTH_MAX);
+  if (denoKeyOf(isFolder ? key.slice(0, -1) : key) === null || (isFolder && !key.endsWith("/"))) {
+    const parent = Math.max(folderOf(prefix).length, folderOf(prefix, delimiter).length);
+    return shortened(distinct(key.slice(parent) || key), NAME_LENGTH_MAX);
   }
   const name = isFolder ? nameOfPrefix(key) : nameOfKey(key);
   return database === null ? name : name.slice(name.indexOf("["));
 }
 
 /** Returns the folders on the way to a prefix, and then its rest. */
-export function crumbsOf(prefix: string): { readonly prefix: string; readonly name: string }[] {
+export function crumbsOf(
+  prefix: string,
+  delimiter?: string,
+): { readonly prefix: string; readonly name: string }[] {
   const crumbs = [];
   for (let start = 0, end; start < prefix.length; start = end) {
-    end = endOfFolder(prefix, start);
-    const parts = end < 0 ? undefined : denoKeyOf(prefix.slice(0, end - 1))?.parts;
-    if (end < 0) end = prefix.length;
+    // A person may choose another delimiter within a folder that ends in a slash.
+    const ends = [endOfFolder(prefix, start), delimiter ? prefix.indexOf(delimiter, start) + 1 : 0];
+    end = Math.min(prefix.length, ...ends.filter((at) => at > 0));
+    const parts = end !== ends[0] ? undefined : denoKeyOf(prefix.slice(0, end - 1))?.parts;
     const name = parts
       ? printParts(parts.slice(-1)).slice(1, -1)
       : distinct(prefix.slice(start, end));
@@ -53,7 +65,8 @@ export function crumbsOf(prefix: string): { readonly prefix: string; readonly na
 }
 
 /** Returns the folder that holds a key. */
-export function folderOf(key: string): string {
+export function folderOf(key: string, delimiter?: string): string {
+  if (delimiter !== undefined) return key.slice(0, key.lastIndexOf(delimiter) + 1);
   let end = 0;
   for (let next; (next = endOfFolder(key, end)) > 0;) end = next;
   return key.slice(0, end);
@@ -76,6 +89,15 @@ export function keyOfText(text: string, folder = ""): string {
   const key = parseKey(text, databaseOf(folder));
   if (key?.parts.length === 0) throw new SyntaxError("A key has at least one part");
   return key === null ? text : storedKeyOf(key);
+}
+
+/** Returns the same, or null while the text is malformed. */
+export function maybeKeyOfText(text: string, folder: string): string | null {
+  try {
+    return keyOfText(text, folder);
+  } catch {
+    return null;
+  }
 }
 
 /** Returns the store's prefix for a typed one. Text that is no key of Deno KV stands for itself. */

@@ -84,10 +84,11 @@ export function draftOf(value: Value, key: string): Draft {
 }
 
 function draftOfText(stored: string): Draft {
-  // A field ends each line with a line feed alone.
+  // The editor ends a new line with a line feed alone. It shows a carriage return and a byte-order mark.
   const isCrlf = stored.includes("\r\n") && !/(?<!\r)\n/.test(stored);
   const text = isCrlf ? stored.replaceAll("\r\n", "\n") : stored;
-  if (text.replace(/[^\n\t]+/g, printable) !== text) {
+  const rest = text.replace(/^\ufeff/, "").replaceAll("\r\n", "\n");
+  if (rest.replace(/[^\n\t]+/g, printable) !== rest || (isCrlf && text.includes("\r"))) {
     return { text: printableJson(stored), form: "json" };
   }
   return { text, form: "text", standIns: isCrlf ? [["\n", "\r\n"]] : [] };
@@ -146,7 +147,8 @@ export function decode(bytes: Uint8Array): string {
   return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
 }
 
-function jsonErrorOf(text: string): string | null {
+/** Returns the reason why a text is not JSON; null if it is. */
+export function jsonErrorOf(text: string): string | null {
   try {
     JSON.parse(text);
     return null;

@@ -7,18 +7,21 @@ import { Form, type FormFields } from "./form.tsx";
 import { useAction } from "./use_action.tsx";
 
 /** Shows a modal form, which closes once its change has succeeded. Without a change it only informs. */
-export function Dialog({ title, verb, change, staysOpen, onCancel, onClose, children }: {
-  readonly title: string;
-  /** The text of the button that makes the change. */
-  readonly verb?: string;
-  readonly change?: (idempotencyKey: string, fields: FormFields) => Promise<Commit | undefined>;
-  /** Whether it stays after its change, for its owner to show the next step. */
-  readonly staysOpen?: boolean;
-  /** Called before `onClose` for the button that cancels, but not for Escape. */
-  readonly onCancel?: () => void;
-  readonly onClose: () => void;
-  readonly children: ComponentChildren;
-}): JSX.Element {
+export function Dialog(
+  { title, verb, change, staysOpen, fillsWindow, onCancel, onClose, children }: {
+    readonly title: string;
+    /** The text of the button that makes the change. */
+    readonly verb?: string;
+    readonly change?: (idempotencyKey: string, fields: FormFields) => Promise<Commit | undefined>;
+    /** Whether it stays after its change, for its owner to show the next step. */
+    readonly staysOpen?: boolean;
+    readonly fillsWindow?: boolean;
+    /** Called before `onClose` for the button that cancels, but not for Escape. */
+    readonly onCancel?: () => void;
+    readonly onClose: () => void;
+    readonly children: ComponentChildren;
+  },
+): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   const close = () => dialog.current?.close();
   function cancel(): void {
@@ -28,7 +31,13 @@ export function Dialog({ title, verb, change, staysOpen, onCancel, onClose, chil
   const { run, dropRepeat, outcome } = useAction(staysOpen ? undefined : close);
   useLayoutEffect(() => dialog.current?.showModal(), []);
   return (
-    <dialog ref={dialog} aria-label={title} onClose={onClose} onInput={dropRepeat}>
+    <dialog
+      ref={dialog}
+      class={fillsWindow ? "full" : undefined}
+      aria-label={title}
+      onClose={onClose}
+      onInput={dropRepeat}
+    >
       <Form class="stack" onSubmit={(fields) => change && run((key) => change(key, fields))}>
         <h2>{title}</h2>
         {children}

@@ -1,0 +1,204 @@
+// The editor, the folders and the search of the dashboard in a real browser.
+
+import { assert, assertEquals, assertFalse, assertGreater, assertLess } from "@std/assert";
+import { type Client, connect, put } from "@raftkv/client";
+import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+import { Site } from "../../../tools/harness/site.ts";
+import { hrefOfKey } from "../../../web/dashboard/route.ts";
+import { assertAccessible } from "../../process/accessibility.ts";
+import { BrowserPage } from "../../process/browser_page.ts";
+import { needs } from "../../support/needs.ts";
+import { CLOSED, EDITOR } from "./scene.ts";
+
+interface Scene {
+  readonly kv: Client;
+  readonly url: string;
+  readonly page: BrowserPage;
+  readonly show: (fragment: string) => Promise<unknown>;
+}
+
+const DOCUMENT = JSON.stringify(Array.from({ length: 1_200 }, (_, at) => `item ${at}`), null, 2);
+
+/** Stores a text, opens it, and waits until the editor has the focus. */
+async function edit({ kv, page, show }: Scene, key: string, text: string): Promise<void> {
+  await kv.put(key, text);
+  await show(hrefOfKey(key));
+  await page.shows("#key h2", new RegExp(key));
+  await page.click("Edit");
+  await page.waitFor(`${EDITOR}?.activeElement`);
+}
+
+async function press(page: BrowserPage, keys: string): Promise<void> {
+  for (const key of keys.split(" ")) await page.press(key);
+}
+
+async function save({ kv, page }: Scene, key: string): Promise<unknown> {
+  await page.click("Save");
+  await page.waitFor(CLOSED);
+  return (await kv.get(key))?.value;
+}
+
+const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
+  async "the editor loads at its first use, and again after a failure"({ kv, page, show }) {
+    await kv.put("first", "text");
+    await show(hrefOfKey("first"));
+    await page.shows("#key pre", /text/);
+    const loads =
+      `performance.getEntriesByType("resource").some(({ name }) => /editor/.test(name))`;
+    assertFalse(await page.evaluate(loads));
+    await page.refuseOnce(/editor\.js/);
+    for (const name of ["Edit", "Try again"]) await page.click(name);
+    await page.shows(".cm-content", /^text$/);
+    await page.click("Cancel");
+  },
+
+  async "a long document fills the window, begins at its top, and can be searched"(scene) {
+    const { page } = scene;
+    await edit(scene, "long", DOCUMENT);
+    await page.shows(".cm-lineNumbers", /^1\n2\n[^]*\n30\n/);
+    const colours = `[...${EDITOR}.querySelectorAll(".cm-line, .cm-line span")]
+      .map((each) => getComputedStyle(each).color)`;
+    await page.waitFor(`new Set(${colours}).size > 1`);
+    await press(page, "Control+f m Space 1 1 9 9 Enter");
+    await page.shows(".cm-content", /item 1199/);
+    for (const colorScheme of ["dark", "light"] as const) {
+      await page.emulate({ width: 1360, colorScheme });
+      await assertAccessible(page);
+    }
+    await page.press("Escape");
+    await page.waitFor(`!${EDITOR}.querySelector(".cm-search")`);
+    assertEquals(await save(scene, "long"), DOCUMENT);
+  },
+
+  async "text that was JSON gets a warning and its line, and can still be saved"(scene) {
+    const { page } = scene;
+    await edit(scene, "broken", DOCUMENT);
+    await press(page, "ArrowDown ArrowDown End Backspace");
+    await page.shows("dialog", /Line 4: Comma expected[^]*was valid JSON/);
+    await page.shows(".mistake", /item 2/);
+    await assertAccessible(page);
+    assertEquals(await save(scene, "broken"), DOCUMENT.replace('"item 1",', '"item 1"'));
+    assertFalse((await page.textOf("main")).includes("A write, explained"));
+  },
+
+  async "YAML has its mistakes at their line, until an undo"(scene) {
+    const { page } = scene;
+    await edit(scene, "app", "a: 1\nb: 2\n");
+    await press(page, "ArrowDown Delete a");
+    await page.shows("dialog", /Line 2: Map keys must be unique/);
+    await press(page, "Control+z Control+z");
+    await page.waitFor(`!document.querySelector("dialog .bad")`);
+    assertEquals(await save(scene, "app"), "a: 1\nb: 2\n");
+  },
+
+  async "mixed line ends, a byte-order mark and spaces stay as they are"(scene) {
+    const { page } = scene;
+    await edit(scene, "mixed", "\ufeffa \r\nb\n\t\r\nc\r\nd\r\ne");
+    await press(page, "End x ArrowRight y End Enter z ArrowDown ArrowDown End Delete");
+    assertEquals(await save(scene, "mixed"), "\ufeffa x\r\nyb\nz\n\t\r\ncd\r\ne");
+  },
+
+  async "the keyboard leaves the editor, and a phone gives it most of the screen"(scene) {
+    const { kv, page } = scene;
+    await page.emulate({ width: 375, height: 667 });
+    await edit(scene, "phone", "");
+    assertGreater(await page.evaluate<number>(`${EDITOR}.host.clientHeight`), 333);
+    await page.click("Find");
+    await page.waitFor(`${EDITOR}.querySelector(".cm-search")`);
+    await assertAccessible(page);
+    await press(page, "Escape 1 Tab Tab Tab Tab Enter");
+    await page.waitFor(CLOSED);
+    assertEquals((await kv.get("phone"))?.value, "1");
+    await page.emulate({ width: 1360 });
+  },
+
+  async "a key is copied and renamed with its bytes and expiry, and overwrites none"(scene) {
+    const { kv, page, show } = scene;
+    await kv.put("taken", "theirs");
+    await kv.put("old", Uint8Array.of(0xff), { ttl: 600 });
+    const { raw } = (await kv.get("old"))!;
+    await show(hrefOfKey("old"));
+    for (const [verb, name] of [["Copy", "copy"], ["Rename", "new"]] as const) {
+      await page.click(`${verb}…`);
+      await page.fill("New name", "taken");
+      await page.click(verb);
+      await page.shows("dialog", /Nothing was written: .*exists/);
+      await assertAccessible(page);
+      await page.fill("New name", name);
+      await page.click(verb);
+      await page.shows("#key h2", new RegExp(name));
+    }
+    const [taken, old, copy, renamed] = await Promise.all(
+      ["taken", "old", "copy", "new"].map((key) => kv.get(key)),
+    );
+    assertEquals([taken?.value, old?.raw, copy], ["theirs", raw, null]);
+    assertEquals(renamed?.raw, raw);
+    assertLess((await kv.leaseTime(renamed!.lease!))!.ttl, 601);
+
+    await using lease = await kv.lease({ ttl: 600 });
+    await kv.put("held", 1, { lease });
+    await show(hrefOfKey("held"));
+    await page.shows("#key h2", /held/);
+    await page.click("Rename…");
+    await page.fill("New name", "still held");
+    await page.click("Rename");
+    await page.shows("#key h2", /still held/);
+    assertEquals((await kv.get("still held"))?.lease, lease.id);
+  },
+
+  async "a key of Deno KV is renamed as its program names it"({ url, page, show }) {
+    using kv = await openRemote(url);
+    await kv.set(["users", 1], new Date(0));
+    await show("keys?prefix=deno/default/");
+    for (const name of ['["users", 1]', "Rename…"]) await page.click(name);
+    await page.fill("New name", '["users", 2]');
+    await page.click("Rename");
+    await page.waitFor(CLOSED);
+    assertEquals((await kv.get(["users", 2])).value, new Date(0));
+  },
+
+  async "folders end at a colon or a full stop on request"({ kv, page, show }) {
+    const keys = ["r/cache:page:1", "r/cache:page:2", "r/cache:db.host", "r/cache:db.port", "r/z"];
+    await kv.txn().then(...keys.map((key) => put(key, 1))).commit();
+    await show("keys?prefix=r/");
+    await page.shows("#folder tbody", /^cache:db\.host/);
+    await page.select("Folders end at", ":");
+    await page.click("cache:");
+    await page.shows("#folder tbody", /^page:\s+2 keys[^]*db\.host/);
+    await page.click("page:");
+    await page.shows("#folder h2", /r\/\s+cache:\s+page:$/);
+    await assertAccessible(page);
+    await page.click("r/");
+    await page.select("Folders end at", ".");
+    await page.shows("#folder tbody", /^cache:db\.\s+2 keys/);
+  },
+
+  async "a search finds a full name in its folder, in any case unless asked"({ kv, page, show }) {
+    await kv.txn().then(put("users/77", "Zoë"), put("users/78", "Ada")).commit();
+    for (const search of ["users/77", "USERS/77", "ZOË"]) {
+      await page.goto(
+        await page.evaluate(`location.href.split("#")[0] + "#keys?prefix=users/&search=${search}"`),
+      );
+      await page.shows("#folder", /1 match[^]*77\s+Zoë/);
+    }
+    await page.click("Match case");
+    await page.shows("#folder", /0 matches/);
+    await show("keys?search=users/*");
+    await page.shows("#folder", /no wildcard/);
+    assert(await page.offers("Match case"));
+  },
+};
+
+needs("chromium").test("the editor, folders and search of the dashboard", async (test) => {
+  await using site = new Site();
+  const { url } = await site.start({ data: ":memory:" });
+  await using kv = connect({ endpoints: [url], timeoutMs: 60_000 });
+  await using page = await BrowserPage.open(`${url}/`);
+  await page.emulate({ width: 1360 });
+  const show = (fragment: string) => page.evaluate(`location.hash = ${JSON.stringify(fragment)}`);
+  for (const [name, step] of Object.entries(STEPS)) {
+    // A step begins where the one before it has ended.
+    if (!await test.step(name, () => step({ kv, url, page, show }))) return;
+  }
+  assertEquals(page.errors, []);
+});

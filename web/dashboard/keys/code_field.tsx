@@ -1,0 +1,75 @@
+// The field for a value. It loads the editor at its first use.
+
+import type { JSX } from "preact";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { CodeEditor, Content, EditorModule, Mistake } from "./code_editor.ts";
+
+let loaded: Promise<EditorModule> | null = null;
+let failures = 0;
+
+/** Shows a text for editing, with its first mistake. */
+export function CodeField({ label, takesFocus, onInput, ...content }: Content & {
+  readonly label: string;
+  readonly takesFocus: boolean;
+  readonly onInput: (text: string) => void;
+}): JSX.Element {
+  const host = useRef<HTMLDivElement>(null);
+  const listener = useRef(onInput);
+  listener.current = onInput;
+  const [editor, setEditor] = useState<CodeEditor | null>(null);
+  const [mistake, onChecked] = useState<Mistake | null>(null);
+  const [hasFailed, setFailed] = useState(false);
+
+  function open({ createEditor }: EditorModule): void {
+    if (host.current === null) return;
+    const onInput = (text: string) => {
+      listener.current(text);
+      // CodeMirror makes many changes without this event, by which the dialog learns of them.
+      host.current!.dispatchEvent(new Event("input", { bubbles: true }));
+    };
+    setEditor(createEditor(host.current, { label, onInput, onChecked }));
+  }
+
+  function load(): void {
+    setFailed(false);
+    loadEditor().then(open, () => setFailed(true));
+  }
+
+  useEffect(load, []);
+  useLayoutEffect(() => editor?.show(content));
+  useLayoutEffect(() => {
+    if (takesFocus) editor?.focus();
+    return () => editor?.destroy();
+  }, [editor]);
+  return (
+    <div class="code-field">
+      <div class="row">
+        <span>{label}</span>
+        <span role="status">
+          {mistake && (
+            <button type="button" class="bad" onClick={() => editor?.focus(mistake.line)}>
+              Line {mistake.line}: {mistake.message}
+            </button>
+          )}
+        </span>
+        {editor && <button type="button" onClick={editor.openSearch}>Find</button>}
+      </div>
+      {hasFailed && (
+        <p class="notice bad" role="alert">
+          The node has not sent the editor. <button type="button" onClick={load}>Try again</button>
+        </p>
+      )}
+      <section ref={host} />
+    </div>
+  );
+}
+
+function loadEditor(): Promise<EditorModule> {
+  // A browser remembers the failure of a URL.
+  const name = failures === 0 ? "editor.js" : `editor.js?attempt=${failures}`;
+  return loaded ??= import(new URL(name, import.meta.url).href).catch((error) => {
+    failures++;
+    loaded = null;
+    throw error;
+  });
+}

@@ -1,0 +1,86 @@
+// The dialog that copies or renames a key, in one transaction that overwrites no other key.
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { denoKeyOf, printKey } from "@raftkv/core/deno-kv";
+import { type Commit, commit, type Entry, hasCode, send } from "../api/store.ts";
+import { covers } from "../permissions.ts";
+import { hrefOfKey } from "../route.ts";
+import { useSession } from "../session.ts";
+import { Dialog } from "../ui/dialog.tsx";
+import { KeyField } from "./key_field.tsx";
+import { keyOfText, nameOfKey } from "./names.ts";
+
+/** A key as the user sees it. */
+interface Original {
+  readonly name: string;
+  readonly entry: Entry;
+}
+
+type Verb = "Copy" | "Rename";
+
+/** Offers what the token allows. */
+export function CopyButtons(original: Original): JSX.Element {
+  const { write } = useSession().node.permissions;
+  const [open, setOpen] = useState<Original & { verb: Verb } | null>(null);
+  const button = (verb: Verb) => (
+    <button
+      type="button"
+      onClick={() => setOpen({ ...original, verb })}
+    >
+      {verb}…
+    </button>
+  );
+  return (
+    <>
+      {write.length > 0 && button("Copy")}
+      {covers(write, original.name) && button("Rename")}
+      {open && <CopyDialog {...open} onClose={() => setOpen(null)} />}
+    </>
+  );
+}
+
+/** Asks for the new name, and then opens that key. */
+function CopyDialog({ verb, name, entry, onClose }: Original & {
+  readonly verb: Verb;
+  readonly onClose: () => void;
+}): JSX.Element {
+  const { delimiter } = useSession().route;
+  const [typed, setTyped] = useState(denoKeyOf(name) === null ? name : printKey(name));
+
+  /** The time to live that each attempt has sent, which its repeat must send too. */
+  const [ttls] = useState(new Map<string, number>());
+
+  function write(key: string, idempotencyKey: string): Promise<Commit> {
+    const ttl = ttls.get(idempotencyKey);
+    const id = ttl === undefined ? idempotencyKey : `${idempotencyKey}-ttl`;
+    const value = ttl === undefined ? entry : { ...entry, lease: null, ttl };
+    const creation = { key, expected: 0, value };
+    if (verb === "Copy") return commit([creation], id);
+    const deletion = { key: name, expected: entry.modRevision, value: null };
+    const conflict = "A key of that name exists, or this key has changed";
+    return commit([creation, deletion], id, { conflict });
+  }
+
+  async function change(idempotencyKey: string): Promise<Commit> {
+    const key = keyOfText(typed, name);
+    if (key === name) throw new Error("Nothing was written: Give the key another name");
+    const done = await write(key, idempotencyKey).catch(async (error) => {
+      if (!hasCode(error, "lease_not_found")) throw error;
+      // No other key may share the lease of a time to live. For a lease that has ended, this read fails.
+      const { ttl } = await send("leaseTimeToLive", { lease: entry.lease! });
+      ttls.set(idempotencyKey, Math.max(Math.ceil(ttl), 1));
+      return await write(key, idempotencyKey);
+    });
+    location.hash = hrefOfKey(key, delimiter);
+    return done;
+  }
+
+  return (
+    <Dialog title={`${verb} ${nameOfKey(name)}`} verb={verb} change={change} onClose={onClose}>
+      <KeyField label="New name" text={typed} folder={name} onInput={setTyped} />
+      {entry.lease !== null && <p>The new key expires together with this one.</p>}
+      {verb === "Rename" && <p class="quiet">The history stays under the old name.</p>}
+    </Dialog>
+  );
+}

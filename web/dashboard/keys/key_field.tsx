@@ -1,0 +1,33 @@
+// The field for the name of a new key.
+
+import type { JSX } from "preact";
+import { HIDDEN_KEY_WARNING, isHiddenFromPrograms } from "@raftkv/core/deno-kv";
+import { maybeKeyOfText } from "./names.ts";
+
+/** Asks for a key, and warns of one that programs of Deno KV would not see. */
+export function KeyField({ label, text, folder, onInput }: {
+  readonly label: string;
+  readonly text: string;
+  /** The folder in which it is typed. */
+  readonly folder: string;
+  readonly onInput: (text: string) => void;
+}): JSX.Element {
+  const stored = maybeKeyOfText(text, folder);
+  return (
+    <>
+      <label>
+        {label}{" "}
+        <input
+          value={text}
+          required
+          onInput={({ currentTarget }) => onInput(currentTarget.value)}
+        />
+      </label>
+      <div role="status">
+        {stored !== null && isHiddenFromPrograms(stored) && (
+          <p class="notice warning">{HIDDEN_KEY_WARNING}</p>
+        )}
+      </div>
+    </>
+  );
+}

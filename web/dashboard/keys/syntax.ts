@@ -1,0 +1,27 @@
+// Tells the language of a value that is stored as text.
+
+import type { Syntax } from "./code_editor.ts";
+import { decode, type Draft, jsonErrorOf, type Value } from "./value.ts";
+
+/** Whether a value is JSON, also if it is stored as text. */
+export function holdsJson(value: Value | null): boolean {
+  return value !== null && value.encoding !== "bytes" && isJson(decode(value.bytes));
+}
+
+/** Whether a text is JSON, perhaps after a byte-order mark. */
+export function isJson(text: string): boolean {
+  return jsonErrorOf(text.replace(/^\ufeff/, "")) === null;
+}
+
+/** Returns the language of a draft: by its form, its key's ending, its stored value or its first lines. */
+export function syntaxOf(
+  { text, form }: Draft,
+  { key, wasJson }: { readonly key: string; readonly wasJson: boolean },
+): Syntax {
+  if (form !== "text") return form === "json" ? "json" : "plain";
+  if (/\.ya?ml$/i.test(key)) return "yaml";
+  if (wasJson || /\.json$/i.test(key)) return "json";
+  const [first = "", second] = text.split("\n", 100).filter((line) => /^\s*[^\s#]/.test(line));
+  const isYaml = second !== undefined && /^\ufeff?(?:---|[\w./-]+:)(?:\s|$)/.test(first);
+  return isYaml ? "yaml" : "plain";
+}

@@ -1,0 +1,97 @@
+// The dashboard's editor, on CodeMirror. The dashboard loads it at its first use.
+//
+// It is no member of the workspace, and has a lock file of its own: every task downloads all packages
+// of the workspace's. Its shadow root lets CodeMirror add its styles under the content policy. It changes
+// no text by itself, so it closes no brackets and formats nothing.
+
+import {
+  defaultKeymap,
+  history,
+  historyKeymap,
+  insertNewlineKeepIndent,
+} from "@codemirror/commands";
+import { jsonLanguage } from "@codemirror/lang-json";
+import { yamlLanguage } from "@codemirror/lang-yaml";
+import { bracketMatching } from "@codemirror/language";
+import { openSearchPanel, search, searchKeymap } from "@codemirror/search";
+import { Compartment, EditorState, type Extension } from "@codemirror/state";
+import { EditorView, keymap, lineNumbers, placeholder } from "@codemirror/view";
+import type { CodeEditor, Content, EditorOptions } from "../dashboard/keys/code_editor.ts";
+import { LINE_ENDS } from "./line_ends.ts";
+import { markMistake, MISTAKE_MARK, mistakeIn } from "./mistakes.ts";
+import { THEME } from "./theme.ts";
+
+const LANGUAGES = { json: jsonLanguage, yaml: yamlLanguage, plain: [] } as const;
+
+/** The pause in typing after which the text is checked. */
+const CHECK_DELAY_MS = 300;
+
+const KEYS = keymap.of([
+  // The usual command also removes the white space around the cursor.
+  { key: "Enter", run: insertNewlineKeepIndent, shift: insertNewlineKeepIndent },
+  ...searchKeymap,
+  ...historyKeymap,
+  ...defaultKeymap,
+]);
+
+/** Creates an empty editor that fills an element. */
+export function createEditor(
+  host: HTMLElement,
+  { label, onInput, onChecked }: EditorOptions,
+): CodeEditor {
+  const parent = host.shadowRoot ?? host.attachShadow({ mode: "open" });
+  const view = new EditorView({ parent, root: parent });
+  const settings = new Compartment();
+  let shown: Content | null = null;
+  let timer: ReturnType<typeof setTimeout> | undefined;
+
+  function checkSoon(): void {
+    clearTimeout(timer);
+    timer = setTimeout(() => {
+      const mistake = mistakeIn(view.state.doc, shown!.syntax);
+      view.dispatch({ effects: markMistake.of(mistake) });
+      onChecked(mistake);
+    }, CHECK_DELAY_MS);
+  }
+
+  const fixed: Extension = [
+    [lineNumbers(), history(), bracketMatching(), search({ top: true })],
+    [EditorView.lineWrapping, KEYS, LINE_ENDS, MISTAKE_MARK, THEME],
+    EditorView.contentAttributes.of({ "aria-label": label, tabindex: "0" }),
+    EditorView.updateListener.of(({ docChanged, state }) => {
+      if (!docChanged) return;
+      shown = { ...shown!, text: state.doc.toString() };
+      onInput(shown.text);
+      checkSoon();
+    }),
+  ];
+
+  return {
+    show(content) {
+      const chosen = [LANGUAGES[content.syntax], placeholder(content.placeholder)];
+      if (content.text !== shown?.text) {
+        const extensions = [fixed, settings.of(chosen)];
+        view.setState(EditorState.create({ doc: content.text, extensions }));
+      } else if (content.syntax !== shown.syntax || content.placeholder !== shown.placeholder) {
+        view.dispatch({ effects: settings.reconfigure(chosen) });
+      } else return;
+      shown = content;
+      checkSoon();
+    },
+    focus(line) {
+      view.focus();
+      if (line === undefined) return;
+      const { doc } = view.state;
+      const anchor = doc.line(Math.min(line, doc.lines)).from;
+      view.dispatch({
+        selection: { anchor },
+        effects: EditorView.scrollIntoView(anchor, { y: "center" }),
+      });
+    },
+    openSearch: () => void openSearchPanel(view),
+    destroy() {
+      clearTimeout(timer);
+      view.destroy();
+    },
+  };
+}

@@ -1,0 +1,53 @@
+// The look of the editor. The variables are the dashboard's, and follow its light and dark colours.
+
+import { HighlightStyle, syntaxHighlighting } from "@codemirror/language";
+import type { Extension } from "@codemirror/state";
+import { EditorView } from "@codemirror/view";
+import { tags } from "@lezer/highlight";
+
+const tint = (colour: string, percent: number) =>
+  `color-mix(in srgb, ${colour} ${percent}%, transparent)`;
+const RED = "light-dark(#b42318, #ff9d94)";
+
+const CONTROL = {
+  padding: ".25rem .6rem",
+  border: "1px solid var(--edge)",
+  borderRadius: "6px",
+  background: "var(--card)",
+  color: "var(--ink)",
+  font: "inherit",
+};
+
+/** The extension. */
+export const THEME: Extension = [
+  EditorView.theme({
+    "&": { position: "absolute !important", inset: 0 },
+    "&.cm-focused": { outline: "none" },
+    ".cm-scroller": { fontFamily: "ui-monospace, Menlo, Consolas, monospace", overflow: "auto" },
+    ".cm-content": { caretColor: "var(--ink)" },
+    ".cm-gutters": {
+      background: "var(--paper)",
+      color: "var(--quiet)",
+      borderColor: "var(--line)",
+    },
+    ".cm-placeholder, .cm-specialChar": { color: "var(--quiet)" },
+    ".mistake": { background: tint(RED, 8), boxShadow: `inset 3px 0 ${RED}` },
+    ".cm-searchMatch": { background: tint("#f2c063", 15), outline: "1px solid var(--edge)" },
+    ".cm-searchMatch-selected": { outline: "2px solid var(--accent)" },
+    ".cm-panels": { background: "var(--paper)", color: "var(--ink)", borderColor: "var(--line)" },
+    ".cm-panel.cm-search": { paddingRight: "2rem" },
+    ".cm-panel.cm-search label": { fontSize: "inherit" },
+    ".cm-panel.cm-search [name=close]": { color: "inherit", padding: ".25rem .5rem" },
+    ".cm-specialChar": { outline: "1px solid var(--line)", marginInline: "2px" },
+    // It would need several cursors.
+    ".cm-search [name=select]": { display: "none" },
+    ".cm-button, .cm-textfield": CONTROL,
+  }),
+  syntaxHighlighting(HighlightStyle.define([
+    { tag: tags.propertyName, color: "var(--accent)" },
+    { tag: [tags.string, tags.special(tags.string)], color: "light-dark(#116932, #6fd392)" },
+    { tag: [tags.number, tags.bool, tags.null], color: "light-dark(#854d00, #f2c063)" },
+    { tag: [tags.labelName, tags.typeName, tags.keyword], color: "light-dark(#6e40c9, #d2a8ff)" },
+    { tag: [tags.comment, tags.meta], color: "var(--quiet)" },
+  ])),
+];
