@@ -18,6 +18,19 @@ export interface Difference {
 /** All differences that are allowed. */
 export const DIFFERENCES: readonly Difference[] = [
   {
+    kind: "corrected wrong result",
+    reason: "After a wrong line, an import advised only the --skip that meets that line again. " +
+      "Today's copy differs in the end of that message.",
+    tests: {
+      "13c6f511:tests/cli/commands_test.ts": [
+        "an import that fails says where it stopped and how to continue",
+      ],
+      "afd0609d:tests/cli/commands_test.ts": [
+        "an import that fails says where it stopped and how to continue",
+      ],
+    },
+  },
+  {
     kind: "detail that no program can rely on",
     reason: "That a node serves no metric beyond those of the old manual. Today's copy has the " +
       "other steps, and tests/compat/metrics_test.ts checks that none of the old metrics is gone.",
