@@ -15,9 +15,14 @@ import { yamlLanguage } from "@codemirror/lang-yaml";
 import { bracketMatching } from "@codemirror/language";
 import { openSearchPanel, search, searchKeymap } from "@codemirror/search";
 import { Compartment, EditorState, type Extension } from "@codemirror/state";
-import { EditorView, keymap, lineNumbers, placeholder } from "@codemirror/view";
+import {
+  EditorView,
+  highlightSpecialChars,
+  keymap,
+  lineNumbers,
+  placeholder,
+} from "@codemirror/view";
 import type { CodeEditor, Content, EditorOptions } from "../dashboard/keys/code_editor.ts";
-import { LINE_ENDS } from "./line_ends.ts";
 import { markMistake, MISTAKE_MARK, mistakeIn } from "./mistakes.ts";
 import { THEME } from "./theme.ts";
 
@@ -55,8 +60,8 @@ export function createEditor(
   }
 
   const fixed: Extension = [
-    [lineNumbers(), history(), bracketMatching(), search({ top: true })],
-    [EditorView.lineWrapping, KEYS, LINE_ENDS, MISTAKE_MARK, THEME],
+    [lineNumbers(), highlightSpecialChars(), history(), bracketMatching(), search({ top: true })],
+    [EditorView.lineWrapping, KEYS, MISTAKE_MARK, THEME],
     EditorView.contentAttributes.of({ "aria-label": label, tabindex: "0" }),
     EditorView.updateListener.of(({ docChanged, state }) => {
       if (!docChanged) return;

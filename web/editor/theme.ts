@@ -38,7 +38,6 @@ export const THEME: Extension = [
     ".cm-panel.cm-search": { paddingRight: "2rem" },
     ".cm-panel.cm-search label": { fontSize: "inherit" },
     ".cm-panel.cm-search [name=close]": { color: "inherit", padding: ".25rem .5rem" },
-    ".cm-specialChar": { outline: "1px solid var(--line)", marginInline: "2px" },
     // It would need several cursors.
     ".cm-search [name=select]": { display: "none" },
     ".cm-button, .cm-textfield": CONTROL,

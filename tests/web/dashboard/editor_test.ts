@@ -94,8 +94,17 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   async "mixed line ends, a byte-order mark and spaces stay as they are"(scene) {
     const { page } = scene;
     await edit(scene, "mixed", "\ufeffa \r\nb\n\t\r\nc\r\nd\r\ne");
-    await press(page, "End x ArrowRight y End Enter z ArrowDown ArrowDown End Delete");
-    assertEquals(await save(scene, "mixed"), "\ufeffa x\r\nyb\nz\n\t\r\ncd\r\ne");
+    await press(page, "Control+a Control+x Control+v Control+Home End x ArrowDown End Enter z");
+    assertEquals(await save(scene, "mixed"), "\ufeffa x\r\nb\nz\r\n\t\r\nc\r\nd\r\ne");
+  },
+
+  async "a text keeps its layout through an edit in the form JSON"(scene) {
+    const { page } = scene;
+    await edit(scene, "layout", '{\r\n\t"a": [1,2]\r\n}\r\n');
+    for (const name of ["JSON", "Value"]) await page.click(name);
+    await press(page, "Control+Home End Space");
+    await page.click("Text");
+    assertEquals(await save(scene, "layout"), '{ \r\n\t"a": [1,2]\r\n}\r\n');
   },
 
   async "the keyboard leaves the editor, and a phone gives it most of the screen"(scene) {

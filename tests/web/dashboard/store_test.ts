@@ -53,7 +53,7 @@ Deno.test("another form shows the same value, or is refused", () => {
     ["text", '"a"', "json", '"\\"a\\""'],
     ["text", "12", "json", "12"],
     ["json", "[1,2]", "text", "[1,2]"],
-    ["bytes", "a\r\nb\n", "text", "a\r\nb\n"],
+    ["bytes", "a\r\nb\n", "text", "a\nb\n"],
     ["bytes", "a\rb", "text", undefined],
     ["bytes", "\0", "text", undefined],
   ];

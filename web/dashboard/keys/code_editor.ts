@@ -12,7 +12,7 @@ export interface Mistake {
 
 /** The content of an editor. */
 export interface Content {
-  /** Only a line feed ends a line. A carriage return before it stays, and is shown. */
+  /** It has no carriage return. */
   readonly text: string;
   readonly syntax: Syntax;
   readonly placeholder: string;

@@ -15,7 +15,7 @@ export interface Source {
 export function convert({ draft, stored }: Source, form: ValueForm): Draft | null {
   if (form === draft.form) return draft;
   const value = stored ?? maybeValue(draft);
-  const asTyped = { text: draft.text, form };
+  const asTyped = { text: draft.text, form, original: draft.original };
   if (value === null) return asTyped;
   // People type JSON or hexadecimal digits first, and choose their form afterwards.
   const isEncoded = draft.form === "bytes" || (draft.form !== "text" && value.encoding === "text");
@@ -32,9 +32,10 @@ function draftAs(value: Value, form: ValueForm): Draft | null {
   if (!isUtf8) return null;
   if (form === "text") return ifOfForm(draftOf({ bytes, encoding: form }, PLAIN_KEY), form);
   const isDocument = maybeValue({ text, form })?.encoding === "json";
-  return isDocument
-    ? draftOf({ bytes, encoding: form }, PLAIN_KEY)
-    : { text: printableJson(text), form };
+  if (!isDocument) return { text: printableJson(text), form };
+  // A document of several lines keeps its layout, in case it is stored as text after all.
+  const asText = text.trim().includes("\n") ? draftAs(value, "text") : null;
+  return asText === null ? draftOf({ bytes, encoding: form }, PLAIN_KEY) : { ...asText, form };
 }
 
 function ifOfForm(draft: Draft, form: ValueForm): Draft | null {

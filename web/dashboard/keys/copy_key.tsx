@@ -10,6 +10,7 @@ import { useSession } from "../session.ts";
 import { Dialog } from "../ui/dialog.tsx";
 import { KeyField } from "./key_field.tsx";
 import { keyOfText, nameOfKey } from "./names.ts";
+import { isUnsaved } from "./unsaved.ts";
 
 /** A key as the user sees it. */
 interface Original {
@@ -80,6 +81,9 @@ function CopyDialog({ verb, name, entry, onClose }: Original & {
     <Dialog title={`${verb} ${nameOfKey(name)}`} verb={verb} change={change} onClose={onClose}>
       <KeyField label="New name" text={typed} folder={name} onInput={setTyped} />
       {entry.lease !== null && <p>The new key expires together with this one.</p>}
+      {isUnsaved({ name, isNew: false }) && (
+        <p class="notice warning">The new key gets the stored value, not your unsaved draft.</p>
+      )}
       {verb === "Rename" && <p class="quiet">The history stays under the old name.</p>}
     </Dialog>
   );

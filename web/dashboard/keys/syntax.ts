@@ -20,7 +20,7 @@ export function syntaxOf(
 ): Syntax {
   if (form !== "text") return form === "json" ? "json" : "plain";
   if (/\.ya?ml$/i.test(key)) return "yaml";
-  if (wasJson || /\.json$/i.test(key)) return "json";
+  if ((wasJson && /^\s*[[{]/.test(text)) || /\.json$/i.test(key)) return "json";
   const [first = "", second] = text.split("\n", 100).filter((line) => /^\s*[^\s#]/.test(line));
   const isYaml = second !== undefined && /^\ufeff?(?:---|[\w./-]+:)(?:\s|$)/.test(first);
   return isYaml ? "yaml" : "plain";

@@ -5,6 +5,7 @@ import { jsonTokens } from "@raftkv/core/api/json-scanner";
 import { printable, printableJson, printableJsonText } from "@raftkv/core/api/printable";
 import { denoKeyOf, parseValue, printValue } from "@raftkv/core/deno-kv";
 import { hexdump } from "./hexdump.ts";
+import { withLineEndsOf } from "./line_ends.ts";
 
 /** The names of the encodings. */
 export const ENCODINGS = { text: "Text", json: "JSON", bytes: "Bytes" } as const;
@@ -27,6 +28,8 @@ export interface Draft {
   readonly form: ValueForm;
   /** Parts of the text that stand for something that a field would change or hide, and what each is. */
   readonly standIns?: readonly (readonly [shown: string, stored: string])[];
+  /** The stored text, whose line ends it gets back. */
+  readonly original?: string | undefined;
 }
 
 /** Returns the names of the forms to offer. */
@@ -84,14 +87,13 @@ export function draftOf(value: Value, key: string): Draft {
 }
 
 function draftOfText(stored: string): Draft {
-  // The editor ends a new line with a line feed alone. It shows a carriage return and a byte-order mark.
-  const isCrlf = stored.includes("\r\n") && !/(?<!\r)\n/.test(stored);
-  const text = isCrlf ? stored.replaceAll("\r\n", "\n") : stored;
-  const rest = text.replace(/^\ufeff/, "").replaceAll("\r\n", "\n");
-  if (rest.replace(/[^\n\t]+/g, printable) !== rest || (isCrlf && text.includes("\r"))) {
+  const text = stored.replaceAll("\r\n", "\n");
+  // The editor shows a byte-order mark.
+  const rest = text.replace(/^\ufeff/, "");
+  if (rest.replace(/[^\n\t]+/g, printable) !== rest) {
     return { text: printableJson(stored), form: "json" };
   }
-  return { text, form: "text", standIns: isCrlf ? [["\n", "\r\n"]] : [] };
+  return { text, form: "text", original: stored };
 }
 
 function draftOfJson(stored: string): Draft {
@@ -105,8 +107,13 @@ function draftOfJson(stored: string): Draft {
  *
  * @throws {SyntaxError} if it is not of its form
  */
-export function parseDraft({ text: typed, form: encoding, standIns = [] }: Draft): Value {
-  const text = standIns.reduce((all, [shown, stored]) => all.replaceAll(shown, stored), typed);
+export function parseDraft(
+  { text: typed, form: encoding, standIns = [], original = "" }: Draft,
+): Value {
+  const text = standIns.reduce(
+    (all, [shown, stored]) => all.replaceAll(shown, stored),
+    withLineEndsOf(original, typed),
+  );
   if (encoding === "deno") {
     const stored = parseValue(text);
     return { bytes: stored.value, encoding: stored.encoding };

@@ -1,0 +1,32 @@
+import { assertEquals } from "@std/assert";
+import fc from "fast-check";
+import { withLineEndsOf } from "../../../web/dashboard/keys/line_ends.ts";
+
+Deno.test("each line that stays or changes keeps its end, and a new one gets the usual", () => {
+  const cases = {
+    "a\nb\nc\nd": "a\r\nb\nc\r\nd",
+    "A\nB\nc\nd\n": "A\r\nB\nc\r\nd\r\n",
+    "x\na\nb\nd": "x\r\na\r\nb\nd",
+    "b\nc\nd\na": "b\nc\r\nd\r\na",
+    "": "",
+  };
+  for (const [text, stored] of Object.entries(cases)) {
+    assertEquals(withLineEndsOf("a\r\nb\nc\r\nd", text), stored);
+  }
+});
+
+Deno.test("lines keep their ends wherever others are deleted", () => {
+  const line = fc.record({ end: fc.constantFrom("\n", "\r\n"), stays: fc.boolean() });
+  fc.assert(fc.property(fc.array(line), (lines) => {
+    const all = lines.map(({ end }, at) => `${at}${end}`);
+    const rest = all.filter((_, at) => lines[at]!.stays).join("");
+    assertEquals(withLineEndsOf(all.join(""), rest.replaceAll("\r", "")), rest);
+  }));
+});
+
+Deno.test("lines keep their ends when a word is replaced in thousands of them", () => {
+  const original = Array.from({ length: 5_000 }, (_, at) => `old ${at}${at % 3 ? "" : "\r"}\n`)
+    .join("");
+  const changed = original.replaceAll("old", "new");
+  assertEquals(withLineEndsOf(original, changed.replaceAll("\r", "")), changed);
+});
