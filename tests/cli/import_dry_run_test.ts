@@ -26,6 +26,9 @@ Deno.test("a dry run names the values that the real run replaces, on standard er
     const { code, stdout, stderr } = await command("import .env --prefix shop/ --dry-run", ENV);
     assertEquals([code, stderr], [0, "note: would replace 1 value: shop/DB_HOST\n"]);
     assertEquals(stdout, "shop/DB_HOST = pg\nshop/DEBUG = 1\nwould store 2 pairs, read as env\n");
+    const json = await command("import .env --prefix shop/ --dry-run --json", ENV);
+    assertEquals(JSON.parse(json.stdout), { count: 2, leased: 0, format: "env" });
+    assertEquals(JSON.parse(json.stderr), { warnings: ["would replace 1 value: shop/DB_HOST"] });
     assertEquals((await kv.listPage()).revision, revision);
     assertStringIncludes(
       (await command("import .env --prefix shop/", ENV)).stderr,

@@ -190,8 +190,8 @@ PATH=C:\\dir\\
     'PATH="C:\\\\dir\\\\"',
   ]);
   await refuses("A=1\nB=a#b\n", 2, "The # may be a comment or part of the value");
-  await refuses("A=1\nB=$HOME/x\n", 2, "$HOME may refer to a variable");
-  await refuses('A=1\nB="\${HOME}/x"\n', 2, "\${HOME} may refer to a variable");
+  await refuses("A=1\nB=$HOME/x\n", 2, "A $ may refer to a variable");
+  await refuses('A=1\nB="\${HOME}/x"\n', 2, "A $ may refer to a variable");
   await refuses('A="cut\nB=1\n', 1, "closing quote is missing");
   await refuses("A=1\nwhat is this\n", 2, "NAME=VALUE");
 });

@@ -21,6 +21,7 @@ Deno.test("YAML keeps the digits of numbers, and the text of names and words", (
     "a:\r\n  2: [x, {y: 1}]\r\n  1: |\r\n    l\r\n": ['a={"2":["x",{"y":1}],"1":"l\\n"}'],
     "a: &x {p: 1, q: 2}\nb: {<<: *x, q: 3}": ['a={"p":1,"q":2}', 'b={"q":3,"p":1}'],
     "a: &x {p: 1}\nb: {<<: [*x, {p: 2, r: 3}]}": ['a={"p":1}', 'b={"p":1,"r":3}'],
+    "# old Mac\ra: 1\rb: 2\r": ["a=1", "b=2"],
     "a: !!str 007": ['a="007"'],
     "# nothing\n": [],
   };
@@ -36,6 +37,7 @@ Deno.test("YAML that JSON would change is refused with its line, and without its
     "b: 01234": "quotes",
     "b: [0x1F]": "quotes",
     "b: +49301234": "quotes",
+    "b: 123e4567": "quotes",
     "b: .inf": "quotes",
     "b: !secret hunter2": "tag",
     "b: !!binary aHVudGVyMg==": "tag",
@@ -71,10 +73,17 @@ Deno.test("a file's name chooses YAML only if no other format is detected", () =
 
 Deno.test("the parser of YAML needs no variable, and prints nothing for one", async () => {
   using files = new TemporaryDirectory();
-  const line = [MAIN, "import", files.write("a.yaml", "a: secret"), "--dry-run", "--json"];
+  const line = [
+    MAIN,
+    "import",
+    files.write("a.yaml", "a: secret"),
+    "--dry-run",
+    "--json",
+    "--skip=1",
+  ];
   for (const permission of ["--allow-env=RAFTKV_*,NO_*,WS_*", "--allow-env"]) {
     const args = ["run", "--no-prompt", "--allow-read", permission, ...line];
     const { stdout, stderr } = await run(Deno.execPath(), args, { env: { LOG_STREAM: "1" } });
-    assertEquals(stdout, '{"count":1,"leased":0,"format":"yaml"}\n', stderr);
+    assertEquals(stdout, '{"count":0,"leased":0,"format":"yaml"}\n', stderr);
   }
 });

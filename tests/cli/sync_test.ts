@@ -238,3 +238,16 @@ Deno.test("a token for the prefix is enough, and one that may only read can revi
       ]);
     }
   }));
+
+Deno.test("a YAML file is never taken for CSV, and no error quotes a value", () =>
+  withNode(async ({ kv, command }) => {
+    const files = { "a.yaml": "Good bye: Bis dann, Welt\n", ".env": "A=pa$SECRET", "b": "SECRET" };
+    await command("sync a.yaml de/", { files });
+    assertEquals(await contentsOf(kv), { "de/Good bye": '"Bis dann, Welt"' });
+    for (const name of [".env", "b"]) {
+      const { code, stderr } = await command(`sync ${name} de/`, { files });
+      assertEquals([code, stderr.includes("SECRET")], [1, false], stderr);
+    }
+    const { stdout } = await command("sync a.yaml de --dry-run --json", { files });
+    assertMatch(JSON.parse(stdout).warnings.join("\n"), /^PREFIX does not end in .*$/);
+  }));

@@ -5,7 +5,7 @@ import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { clauseOf } from "../../failures.ts";
 import { counted } from "../../parse/units.ts";
-import { printableKey, shortened, shownPair } from "../../terminal/printable.ts";
+import { printableJson, printableKey, shortened, shownPair } from "../../terminal/printable.ts";
 import { ImportSizes } from "../undo/footprints.ts";
 import { UndoCheck } from "../undo/undo_check.ts";
 import { needsEtcdApi } from "./beyond_limits.ts";
@@ -27,7 +27,7 @@ export async function dryRun(
     readonly signal: AbortSignal;
   },
 ): Promise<ExitCode> {
-  const { output, context: { stdout } } = invocation;
+  const { output, context: { stdout, stderr } } = invocation;
   const first: string[] = [];
   const refusals: string[] = [];
   const sizes = new ImportSizes();
@@ -43,7 +43,6 @@ export async function dryRun(
         const line = shownPair({ key: pair.key, raw: pair.value }, stdout);
         first.push(shortened(line, stdout.columns));
       }
-      if (output.isJson) continue;
       sizes.add(pair);
       const reason = needsEtcdApi(pair, format) ? null : refusalOf(pair);
       if (reason !== null && counts.refused++ < KEYS_SHOWN) {
@@ -61,9 +60,12 @@ export async function dryRun(
     text: [...first, text].join("\n"),
   });
   if (refused > KEYS_SHOWN) refusals.push(`and at ${counted(refused - KEYS_SHOWN, "more key")}`);
-  for (const note of refusals) await output.note(note);
-  if (count === 0 || output.isJson) return EXIT.ok;
-  for (const note of await askCluster(invocation, { sizes, signal })) await output.note(note);
+  const warnings = [
+    ...refusals,
+    ...count === 0 ? [] : await askCluster(invocation, { sizes, signal }),
+  ];
+  for (const warning of warnings) await output.note(warning);
+  if (output.isJson && warnings.length > 0) await stderr.write(`${printableJson({ warnings })}\n`);
   return EXIT.ok;
 }
 

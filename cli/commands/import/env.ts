@@ -71,10 +71,10 @@ function plainValue(text: string, line: number): string {
 
 /** Refuses references to variables, which only some programs replace. */
 function checkVariables(value: string, line: number): void {
-  const [variable] = /(?<!\\)\$(?:\w+|\{[^}]*\}?)/.exec(value) ?? [];
-  if (variable === undefined) return;
+  if (!/(?<!\\)\$[\w{]/.test(value)) return;
   const advice = "put the value in single quotes to store it as it is, or write what it stands for";
-  throw new BadLine(line, `${variable} may refer to a variable: ${advice}`);
+  // It may also be a part of a password, so the message does not quote it.
+  throw new BadLine(line, `A $ may refer to a variable: ${advice}`);
 }
 
 function match(pattern: RegExp, text: string, at: number): RegExpExecArray | null {

@@ -45,6 +45,8 @@ export function explainFailure(
     ? `Cannot store ${printable(pair.key)} of line ${pair.line}: ${clauseOf(error)}`
     : error instanceof BadLine
     ? `Cannot read line ${error.line}: ${error.message}`
+    : error instanceof Deno.errors.IsADirectory
+    ? "Cannot import a folder: Use raftkv sync"
     : `Cannot read further: ${reasonOf(error)}`;
   const past = isCausedByPair(error) && !isDry ? before + 1 : undefined;
   return new CommandFailure(`${what}; ${describeStop({ done: before, stored, unknown }, past)}`, {

@@ -88,7 +88,6 @@ function formatOf(text: string): Exclude<Format, "yaml"> {
     throw new BadLine(1, "This looks like YAML: add --format yaml");
   }
   if (isLikeCsv(text)) return "csv";
-  const [start] = text.trimStart().slice(0, 12).split(/[\r\n]/);
   const advice = "specify --format, or export from etcdctl with -w json";
-  throw new BadLine(1, `No known format starts with ${JSON.stringify(start)}: ${advice}`);
+  throw new BadLine(1, `The format is not known: ${advice}`);
 }

@@ -7,7 +7,7 @@ import { LINE_BYTES_MAX, readLines } from "./lines.ts";
 import { isLikeJson, type ReadText, readText } from "./formats.ts";
 import { fieldsOf, pairOf, type Writer, writerOf } from "./json_pairs.ts";
 import { BadLine } from "../../failures.ts";
-import { BadPair, type Format, type Pair, type Pairs, textValue } from "./pair.ts";
+import { BadPair, type Format, isYamlName, type Pair, type Pairs, textValue } from "./pair.ts";
 import { decodeProperties } from "./properties.ts";
 
 /** A pair, and its position in the input. */
@@ -70,7 +70,7 @@ export async function openInput(
   const isProperties = /\.properties$/i.test(path) &&
     (!isLikeJson(start) || /^\s*\{\{/.test(start));
   const bytes = await readAll(head, chunks);
-  const read = format === undefined && /\.ya?ml$/i.test(path)
+  const read = format === undefined && isYamlName(path)
     ? await readYamlFile(bytes)
     : await readWhole(bytes, format ?? (isProperties ? "properties" : undefined));
   const pairs = read.pairs.map((pair, index) => ({ pair: under(prefix, pair), place: index + 1 }));

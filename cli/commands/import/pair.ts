@@ -35,6 +35,11 @@ export function formatAmong<Name extends string>(
   throw new UsageError(`Cannot read --format: Expected one of ${names.join(", ")}: "${given}"`);
 }
 
+/** Whether a file has the ending of YAML. */
+export function isYamlName(path: string): boolean {
+  return /\.ya?ml$/i.test(path);
+}
+
 /** A wrong line that stands for one pair, so that `--skip` can pass it. */
 export class BadPair extends BadLine {}
 

@@ -38,7 +38,8 @@ export function readYaml(text: string): readonly Pair[] {
     throw new BadLine(1, "The YAML file is larger than 8 MiB: split it, or convert it to JSON");
   }
   const lines = new LineCounter();
-  const { contents, errors, warnings } = parse(text, lines);
+  // The package does not take a carriage return alone for the end of a line.
+  const { contents, errors, warnings } = parse(text.replace(/\r(?!\n)/g, "\n"), lines);
   const [fault] = [...errors, ...warnings];
   if (fault !== undefined) {
     const reason = fault.code === "MULTIPLE_DOCS"
@@ -111,7 +112,7 @@ class Converter {
   #scalar(node: Scalar.Parsed): string {
     const { value, source } = node;
     if (typeof value === "string" || value === null) return JSON.stringify(value);
-    if (typeof value === "number" && JSON_NUMBER.test(source)) return source;
+    if (Number.isFinite(value) && JSON_NUMBER.test(source)) return source;
     if (typeof value === "boolean" && source.toLowerCase() === `${value}`) return `${value}`;
     return this.#refuse(
       node,

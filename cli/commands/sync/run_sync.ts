@@ -22,10 +22,11 @@ export async function sync(invocation: Invocation): Promise<ExitCode> {
   const { flags, output, context, positionals: [path = "", prefix = ""] } = invocation;
   const mayDelete = flags.has("delete");
   // An unset variable of the shell must not mean the whole store, nor shop also shop-old/.
-  if (mayDelete && !/[/:.]$/.test(prefix)) {
+  const isFolder = /[/:.]$/.test(prefix);
+  if (mayDelete && !isFolder) {
     throw new UsageError("Cannot use --delete: PREFIX must end in /, : or a full stop");
   }
-  const entries = await readSource(invocation, { path, prefix });
+  const { entries, notes } = await readSource(invocation, { path, prefix });
   if (mayDelete && entries.length === 0) {
     const message = `Cannot use --delete: "${path}" has no keys; raftkv del --prefix deletes all`;
     throw new CommandFailure(message, { code: "empty_source" });
@@ -42,9 +43,16 @@ export async function sync(invocation: Invocation): Promise<ExitCode> {
     flags.has("show-values") ? await oldValuesOf(client, plan) : null,
   );
   const isDry = flags.has("dry-run") || flags.has("check");
-  const warnings = plan.changes.length === 0
-    ? []
-    : await forecast(invocation, { client, plan, isDry });
+  const warnings = [
+    ...notes,
+    ...isFolder
+      ? []
+      : ["PREFIX does not end in /, : or a full stop, so these keys have no folder of their own"],
+    ...isFolder && plan.extra > 0
+      ? [`the source lacks ${counted(plan.extra, "key")}, which --delete would delete`]
+      : [],
+    ...plan.changes.length === 0 ? [] : await forecast(invocation, { client, plan, isDry }),
+  ];
   for (const warning of warnings) await output.note(warning);
   if (isDry || plan.changes.length === 0) {
     if (output.isJson) await output.result({ json: { ...json, warnings, written: 0 }, text: "" });
@@ -91,9 +99,6 @@ async function show(
     `${prefix === "" ? "all keys" : printableKey(prefix)}: ${count("create")} to create, ` +
     `${count("update")} to update, ${count("delete")} to delete, ${skipped.length} to skip`,
   ].join("\n"));
-  if (extra > 0) {
-    await output.note(`the source lacks ${counted(extra, "key")}, which --delete would delete`);
-  }
   return {};
 }
 
