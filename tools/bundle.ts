@@ -3,7 +3,7 @@
 import { dirname, join } from "node:path";
 import { ROOT } from "./build_step.ts";
 import { bundle } from "./bundle/bundler.ts";
-import { asAscii, withLazyBuiltins } from "./bundle/fast_start.ts";
+import { asAscii, withLazyBuiltins, withoutIndentation } from "./bundle/fast_start.ts";
 import { joinNotices, NOTICES } from "./bundle/notices.ts";
 import { readModule } from "./page/page_module.ts";
 
@@ -17,7 +17,8 @@ export async function writeBundle(path: string): Promise<void> {
   const notices = joinNotices([program.notices, ...pages.flatMap((page) => page[NOTICES] ?? [])]);
   Deno.mkdirSync(dirname(path), { recursive: true });
   const comment = notices.replaceAll(/^(?=.)/gm, "// ").replaceAll(/[“”]/g, '"');
-  Deno.writeTextFileSync(path, asAscii(withLazyBuiltins(program.scripts["main.js"]!) + comment));
+  const script = withoutIndentation(withLazyBuiltins(program.scripts["main.js"]!));
+  Deno.writeTextFileSync(path, asAscii(script + comment));
   Deno.writeTextFileSync(join(dirname(path), NOTICES), notices);
 }
 

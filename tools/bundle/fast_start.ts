@@ -19,6 +19,19 @@ export function asAscii(script: string): string {
   );
 }
 
+/**
+ * Removes the indentation, since each byte of the script slows down the start. A module keeps it if a
+ * line has an odd number of backticks: it may have a template of several lines.
+ */
+export function withoutIndentation(script: string): string {
+  const mayOpenTemplate = (line: string) => line.split("`").length % 2 === 0;
+  return script.split(MODULE_START)
+    .map((module) =>
+      module.split("\n").some(mayOpenTemplate) ? module : module.replace(/^ +/gm, "")
+    )
+    .join("");
+}
+
 function lazyModule(module: string): string {
   if (!INITIALIZER.test(module)) return module;
   let loads = "";

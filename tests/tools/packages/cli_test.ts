@@ -3,6 +3,8 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { V8_FLAGS } from "../../../cli/program.ts";
 import { writeBundle } from "../../../tools/bundle.ts";
+import * as bundler from "../../../tools/bundle/bundler.ts";
+import { withoutIndentation } from "../../../tools/bundle/fast_start.ts";
 import { readModule } from "../../../tools/page/page_module.ts";
 import { describeMissingRuntime } from "../../../tools/compile/missing_runtime.ts";
 import { CLIENT, EMBEDDED } from "../../../tools/harness/install/programs.ts";
@@ -12,7 +14,7 @@ import { runOrThrow } from "../../../tools/harness/run.ts";
 import { Site } from "../../../tools/harness/site.ts";
 import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
 import { copyCheckout } from "../../../tools/release/copy.ts";
-import { needs } from "../../support/needs.ts";
+import { needs, slow } from "../../support/needs.ts";
 
 const ROOT = new URL("../../../", import.meta.url);
 
@@ -122,6 +124,16 @@ needs("sh").test(
     }
   },
 );
+
+slow.test("the bundle without its indentation is the same program", async () => {
+  using files = new TemporaryDirectory();
+  const script = (await bundler.bundle(["cli/main.ts"])).scripts["main.js"]!;
+  const minified = async (text: string) => {
+    const args = ["bundle", "--quiet", "--no-config", "--minify", files.write("main.js", text)];
+    return await runOrThrow(Deno.execPath(), args);
+  };
+  assert(await minified(script) === await minified(withoutIndentation(script)));
+});
 
 /** A short command loads no module of Node, and the commands that need some get them. */
 async function assertLoadsOnDemand(bundle: string): Promise<void> {
