@@ -4,6 +4,7 @@ import { assert, assertEquals } from "@std/assert";
 import { loadCommands } from "../../cli/commands.ts";
 import { needs } from "../support/needs.ts";
 import { run } from "../../tools/harness/run.ts";
+import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { raftkv } from "./fake_surroundings.ts";
 
 const NO_HOME = { HOME: "/nonexistent" };
@@ -26,8 +27,11 @@ const ASKED: Readonly<Record<string, (script: string, line: string) => readonly 
 for (const [shell, asked] of Object.entries(ASKED)) {
   needs(shell).test(`${shell} completes commands, subcommands and flags`, async () => {
     const { stdout: script } = await raftkv(["completion", shell]);
+    // fish writes into its home.
+    using home = new TemporaryDirectory();
+    const env = { HOME: home.path };
     const complete = async (line: string) => {
-      const { stdout, stderr } = await run(shell, asked(script, line), { env: NO_HOME });
+      const { stdout, stderr } = await run(shell, asked(script, line), { env });
       assertEquals(stderr, "");
       return stdout.split("\n").map((word) => word.split("\t")[0]);
     };

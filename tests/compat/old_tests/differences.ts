@@ -18,6 +18,15 @@ export interface Difference {
 /** All differences that are allowed. */
 export const DIFFERENCES: readonly Difference[] = [
   {
+    kind: "detail that no program can rely on",
+    reason: "That Deno loads the source within half a second, after which it clears an ignored " +
+      "SIGHUP. Today's copy also replaces the input, as nohup does on a terminal.",
+    tests: {
+      "13c6f511:tests/process/hangup_test.ts": ["a node started by nohup outlives its terminal"],
+      "afd0609d:tests/process/hangup_test.ts": ["a node started by nohup outlives its terminal"],
+    },
+  },
+  {
     kind: "corrected wrong result",
     reason: "After a wrong line, an import advised only the --skip that meets that line again. " +
       "Today's copy differs in the end of that message.",

@@ -83,8 +83,8 @@ export async function compareWithNode(count: number, seed: number): Promise<void
     const compared = compare(text, theirs[at]!);
     same += compared.same;
     if (at < listed.length) {
-      // Node 24 accepts the tab too.
-      if (compared.difference === null && text.includes("1 \t")) continue;
+      // Node 24 accepts the tab too, and Node 26 refuses the empty coding too.
+      if (compared.difference === null && /1 \t|Transfer-Encoding:\r/.test(text)) continue;
       const isStricter = compared.difference?.startsWith("refused here");
       assertEquals(isStricter, at < stricter.length, `${JSON.stringify(text)} is no difference`);
       known.add(compared.difference!);
