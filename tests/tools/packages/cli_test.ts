@@ -130,7 +130,8 @@ slow.test("the bundle without its indentation is the same program", async () => 
   const script = (await bundler.bundle(["cli/main.ts"])).scripts["main.js"]!;
   const minified = async (text: string) => {
     const args = ["bundle", "--quiet", "--no-config", "--minify", files.write("main.js", text)];
-    return await runOrThrow(Deno.execPath(), args);
+    // A licence comment stays, with its indentation.
+    return (await runOrThrow(Deno.execPath(), args)).replace(/^ +\*/gm, "*");
   };
   assert(await minified(script) === await minified(withoutIndentation(script)));
 });
