@@ -10,7 +10,7 @@ export const SUBTASKS = {
     core: ["Check the types of core/ without Deno's", "check -q core"],
     editor: [
       "Check the types of web/editor/, which has its own packages",
-      "check -q --config=web/editor/deno.json web/editor",
+      "check -q --config=web/editor/deno.json web/editor/editor.ts",
     ],
     snippets: ["Check the types of code in documents", "run -A tools/check_packages.ts examples"],
     lint: ["Apply Deno's lint rules and our own", "run -A tools/lint.ts"],
