@@ -296,11 +296,12 @@ Deno.test("health advises to start a cluster only if none of its nodes runs", ()
 
 Deno.test("if no node is running, a command says how to start some", async () => {
   using ports = new Ports();
+  // On a busy machine, even a refusal takes a while.
   const ran = await raftkv([
     "get",
     "a",
     "--timeout",
-    "50ms",
+    "5s",
     "--node",
     `127.0.0.1:${ports.numbers[0]}`,
   ]);
@@ -308,7 +309,7 @@ Deno.test("if no node is running, a command says how to start some", async () =>
   // At once, and again when it gives up.
   assertMatch(
     ran.stderr,
-    /^note: no node is running at \S+: .*; retrying for 0\.1 s\nerror: /,
+    /^note: no node is running at \S+: .*; retrying for 5\.0 s\nerror: /,
   );
   assertMatch(ran.stderr, / \(no node is running there; start a cluster with raftkv cluster\)\n$/);
 });

@@ -19,6 +19,18 @@ export interface Difference {
 export const DIFFERENCES: readonly Difference[] = [
   {
     kind: "detail that no program can rely on",
+    reason: "That a busy machine refuses a connection within 50 ms. Today's copy waits longer.",
+    tests: {
+      "13c6f511:tests/cli/commands_test.ts": [
+        "if no node is running, a command says how to start some",
+      ],
+      "afd0609d:tests/cli/commands_test.ts": [
+        "if no node is running, a command says how to start some",
+      ],
+    },
+  },
+  {
+    kind: "detail that no program can rely on",
     reason: "That Deno loads the source within half a second, after which it clears an ignored " +
       "SIGHUP. Today's copy also replaces the input, as nohup does on a terminal.",
     tests: {

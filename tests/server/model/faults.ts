@@ -87,6 +87,8 @@ const BAD_QUERY: Readonly<Record<string, readonly string[]>> = {
   delimiter: ["", ...BOUNDS],
   contains: ["", ...BOUNDS],
   values: FLAGS,
+  wholeKey: FLAGS,
+  ignoreCase: FLAGS,
   from: integersBut(1),
   timeMs: integersBut(0, 8_640_000_000_000_000),
   agoMs: integersBut(0),
