@@ -43,7 +43,10 @@ if (has("test:endurance")) {
 Deno.exitCode = runner.finish();
 
 function pathsForThisDeno(): Iterable<string> {
-  const reason = whyNoRuntimeTests(Deno.version.deno, { isStrict: has("--require-installed") });
+  const reason = whyNoRuntimeTests(Deno.version.deno, {
+    isStrict: has("--require-installed"),
+    os: Deno.build.os,
+  });
   if (reason === null) return product.tree.keys();
   runner.skip(RUNTIME_TESTS, reason);
   return product.tree.keys().filter((path) => !path.startsWith(RUNTIME_TESTS));

@@ -185,8 +185,9 @@ Deno.test("each alias names a subtask", () => {
 });
 
 Deno.test("the tests of Deno's faults run on the pinned release, and on others only in a strict run", () => {
-  const runs = (version: string, isStrict: boolean) =>
-    whyNoRuntimeTests(version, { isStrict }) === null;
+  const runs = (version: string, isStrict: boolean, os = "linux") =>
+    whyNoRuntimeTests(version, { isStrict, os }) === null;
+  assertEquals(runs(DENO_PINNED, false, "darwin"), false);
   assertEquals([runs(DENO_PINNED, false), runs("9.0.0", false), runs("9.0.0", true)], [
     true,
     false,

@@ -12,8 +12,9 @@ export const DENO_PINNED: string = manifest.peerDependencies.deno;
 /** Returns why a run on a release of Deno skips these tests; null if it runs them. */
 export function whyNoRuntimeTests(
   version: string,
-  { isStrict }: { readonly isStrict: boolean },
+  { isStrict, os }: { readonly isStrict: boolean; readonly os: string },
 ): string | null {
+  if (os !== "linux") return `${RUNTIME_TESTS} records the faults of Deno on Linux`;
   if (isStrict || version === DENO_PINNED) return null;
   return `${RUNTIME_TESTS} records the faults of Deno ${DENO_PINNED}, and this is ${version}`;
 }
