@@ -19,6 +19,16 @@ export interface Difference {
 export const DIFFERENCES: readonly Difference[] = [
   {
     kind: "detail that no program can rely on",
+    reason: "That two new stores send the same headers. A later one has the store's random id, " +
+      "which today's copy leaves out.",
+    tests: {
+      "13c6f511:tests/server/listener/http2_test.ts": [
+        "a node answers over HTTP/2 as over HTTP/1.1",
+      ],
+    },
+  },
+  {
+    kind: "detail that no program can rely on",
     reason: "That a busy machine refuses a connection within 50 ms. Today's copy waits longer.",
     tests: {
       "13c6f511:tests/cli/commands_test.ts": [
