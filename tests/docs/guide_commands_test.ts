@@ -176,7 +176,7 @@ async function importEtcdFile(stage: DocumentsStage): Promise<void> {
   await run(stage, reader, "etcdctl put from/file yes", textOf(HERE.etcdFile));
   assertEquals((await stage.kv.get("from/file"))?.value, "yes");
 
-  const plainText = inlineOf({ document: IMPORT_GUIDE, has: "--prefix\n" });
+  const plainText = inlineOf({ document: IMPORT_GUIDE, has: `"" --prefix\n` });
   await run(
     stage,
     reader,
