@@ -27,9 +27,10 @@ export interface Plan extends Installation {
 const PACE_MS = 500;
 /**
  * A leak shows in each span of 2N repetitions. A single step does not, as when the clients move to a new
- * leader. So a resource fails if it grows in this many spans in a row.
+ * leader. A step may take a span for each host: while a silent name holds Node's threads, its lookups of
+ * the other hosts queue up once. So a resource fails if it grows in this many spans in a row.
  */
-const SPANS_MAX = 3;
+const SPANS_MAX = 5;
 
 const plan: Plan = JSON.parse(Deno.args[0] ?? "");
 await bootHosts(plan.checkout);

@@ -57,9 +57,6 @@ export const STATES: Readonly<Record<string, LastingState>> = {
       names.restore();
       await cluster.start(3);
     },
-    // Two lookups without an answer take all of Node's threads for lookups. Those of the other hosts
-    // then queue up once, host by host, as the kept connections to them expire.
-    rampRepetitions: 30,
     logged: /no connection to n3: DNS did not answer/,
   },
   "expired": {
