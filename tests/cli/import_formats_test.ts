@@ -218,6 +218,7 @@ Deno.test("YAML, and text that is nothing that is known, are refused with the wa
   await refuses("# settings # all\ndb:\n  host: a\n", 1, "--format yaml");
   await refuses("---\na: 1\n", 1, "--format yaml");
   await refuses("rubbish", 1, "--format");
+  await refuses('// settings\n{"a": 1}\n', 1, "comments are not allowed");
 });
 
 Deno.test("text is decoded by its byte-order mark, and never by a guess", async () => {

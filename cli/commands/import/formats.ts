@@ -72,7 +72,7 @@ const YAML = /^\s*(?:#[^\n]*\n\s*)*(?:---|%YAML|- |["']?[\w./-]+["']?:(?:\s|$))/
 
 /** Detects the format of a text that is not JSON. */
 function formatOf(text: string): Exclude<Format, "yaml"> {
-  if (/^\s*\/[/*]/.test(text) && /^\s*[{[]/m.test(text) && !isLikeEnv(text)) {
+  if (/^\s*\/[/*]/.test(text) && /^[ \t]*[{[]/m.test(text) && !isLikeEnv(text)) {
     throw new BadLine(1, "Invalid JSON: comments are not allowed");
   }
   if (isLikeRedis(text)) {
