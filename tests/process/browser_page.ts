@@ -131,7 +131,9 @@ export class BrowserPage implements AsyncDisposable {
       page.getByLabel(name, { exact: true }).or(page.getByText(name, { exact: true })),
     );
     return page.locator("dialog:modal, body:not(:has(dialog:modal))")
-      .locator(":is(a, button, input, select, summary, [role=textbox]):not(:disabled):visible")
+      .locator(
+        ":is(a, button, input, select, summary, textarea, [role=textbox]):not(:disabled):visible",
+      )
       .and(named).first();
   }
 }
