@@ -1,9 +1,9 @@
 // RaftKV, its last release, etcd and Redis side by side, on this machine, in one run: `deno task bench`.
 
 import { parseArgs } from "@std/cli/parse-args";
-import { run } from "../tools/harness/run.ts";
-import { Site } from "../tools/harness/site.ts";
-import { TemporaryDirectory } from "../tools/harness/temporary_directory.ts";
+import { run } from "../tools/run.ts";
+import { Site } from "../tests/support/harness/site.ts";
+import { TemporaryDirectory } from "../tests/support/harness/temporary_directory.ts";
 import { applicationRows, CHECK_SHAPES, SHAPES } from "./compare/applications.ts";
 import { buildCommit, hasCommit, LAST_RELEASE } from "./compare/baseline.ts";
 import { largeStoreRows } from "./compare/bulk.ts";

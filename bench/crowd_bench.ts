@@ -3,9 +3,9 @@
 // crowd at another cluster shows what it costs the machine rather than the node.
 
 import { setTimeout as pause } from "node:timers/promises";
-import { Cluster } from "../tools/harness/cluster.ts";
-import { rawConnect, writeAll } from "../tools/harness/raw_http.ts";
-import type { ServedNode } from "../tools/harness/served_node.ts";
+import { Cluster } from "../tests/support/harness/cluster.ts";
+import { rawConnect, writeAll } from "../tests/support/harness/raw_http.ts";
+import type { ServedNode } from "../tests/support/harness/served_node.ts";
 import { closedLoop } from "./compare/wrk.ts";
 import { exitIfHelpIsWanted } from "./help.ts";
 

@@ -6,11 +6,11 @@
 
 import { setTimeout } from "node:timers/promises";
 import { openKv } from "@raftkv/denokv";
-import { openRemote } from "../tools/harness/open_deno_kv.ts";
-import { startProxy } from "../tools/harness/proxy_process.ts";
-import { Cluster } from "../tools/harness/cluster.ts";
-import type { ServedNode } from "../tools/harness/served_node.ts";
-import { until } from "../tools/harness/until.ts";
+import { openRemote } from "../tests/support/harness/open_deno_kv.ts";
+import { startProxy } from "../tests/support/harness/proxy_process.ts";
+import { Cluster } from "../tests/support/harness/cluster.ts";
+import type { ServedNode } from "../tests/support/harness/served_node.ts";
+import { until } from "../tests/support/harness/until.ts";
 import { exitIfHelpIsWanted } from "./help.ts";
 
 exitIfHelpIsWanted(import.meta);

@@ -2,7 +2,7 @@
 // the backend of `denokv`: it decodes the requests, batches the writes and syncs them.
 
 import { createRequire } from "node:module";
-import { DENO_KV_PACKAGE } from "../tools/harness/large_package.ts";
+import { DENO_KV_PACKAGE } from "../tests/support/harness/large_package.ts";
 
 const specifier = `npm:${DENO_KV_PACKAGE}`;
 await import(specifier);

@@ -1,7 +1,7 @@
 // Measures each way to install: `deno task bench install`.
 
-import { buildSources, follow } from "../tools/harness/install/trial.ts";
-import { WAYS } from "../tools/harness/install/ways.ts";
+import { buildSources, follow } from "../tests/support/harness/install/trial.ts";
+import { WAYS } from "../tests/support/harness/install/ways.ts";
 import { exitIfHelpIsWanted } from "./help.ts";
 
 exitIfHelpIsWanted(import.meta);

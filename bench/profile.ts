@@ -2,8 +2,8 @@
 // `deno task bench profile`.
 
 import { parseArgs } from "@std/cli/parse-args";
-import { Cluster } from "../tools/harness/cluster.ts";
-import { isInstalled } from "../tools/harness/installed.ts";
+import { Cluster } from "../tests/support/harness/cluster.ts";
+import { isInstalled } from "../tests/support/harness/installed.ts";
 import { readFlags, usageError } from "../tools/usage_error.ts";
 import { parseInteger } from "../tools/whole_number.ts";
 import { profileOf, type Purpose, timeByPurpose } from "./compare/cpu_profile.ts";

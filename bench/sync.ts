@@ -1,9 +1,9 @@
 // Measures `raftkv sync` of folders of two sizes against three nodes: `deno task bench sync`.
 
 import { writeBundle } from "../tools/bundle.ts";
-import { Cluster } from "../tools/harness/cluster.ts";
-import { runOrThrow } from "../tools/harness/run.ts";
-import { TemporaryDirectory } from "../tools/harness/temporary_directory.ts";
+import { Cluster } from "../tests/support/harness/cluster.ts";
+import { runOrThrow } from "../tools/run.ts";
+import { TemporaryDirectory } from "../tests/support/harness/temporary_directory.ts";
 import { exitIfHelpIsWanted } from "./help.ts";
 
 exitIfHelpIsWanted(import.meta);

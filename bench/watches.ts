@@ -7,7 +7,7 @@ import { typeOf } from "../server/etcd/protocol/message_type.ts";
 import { METHODS } from "../server/etcd/protocol/methods.ts";
 import { decode } from "../server/etcd/protocol/protobuf.ts";
 import { PREFIX_BYTES } from "../server/listener/grpc.ts";
-import { Site } from "../tools/harness/site.ts";
+import { Site } from "../tests/support/harness/site.ts";
 import { startEtcd } from "./compare/etcd_system.ts";
 import { callOf } from "./compare/grpc.ts";
 import { startRaftKv } from "./compare/raftkv_system.ts";

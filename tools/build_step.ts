@@ -2,7 +2,7 @@
 
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { run } from "./harness/run.ts";
+import { run } from "./run.ts";
 
 /** The root of the checkout. */
 export const ROOT: string = fileURLToPath(new URL("../", import.meta.url));

@@ -5,7 +5,7 @@
 import { cpSync } from "node:fs";
 import { basename } from "node:path";
 import { pathToFileURL } from "node:url";
-import { run } from "./harness/run.ts";
+import { run } from "./run.ts";
 import { scratchDirectory } from "./build_step.ts";
 import { planRelease } from "./release/plan.ts";
 import { filesListed, straysOf } from "./publish_listing.ts";

@@ -9,7 +9,7 @@
 import { parseArgs } from "@std/cli/parse-args";
 import { relative, resolve } from "node:path";
 import { V8_FLAGS } from "../cli/program.ts";
-import { run, runOrThrow } from "./harness/run.ts";
+import { run, runOrThrow } from "./run.ts";
 import { ROOT } from "./build_step.ts";
 import { BUNDLE, writeBundle } from "./bundle.ts";
 import { describeMissingRuntime, INSTALLED_PERMISSIONS } from "./compile/missing_runtime.ts";

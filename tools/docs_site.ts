@@ -14,7 +14,7 @@ import { GROUPS, pageOf, titleOf } from "./docs_site/pages.ts";
 import { anchorOf } from "./tidy/doc_links.ts";
 import { serveFolder } from "./page/static_folder.ts";
 import { systemHost } from "../server/host/system_host.ts";
-import { runOrThrow } from "./harness/run.ts";
+import { runOrThrow } from "./run.ts";
 
 const ROOT = fileURLToPath(new URL("../", import.meta.url));
 const HELP = `The documents as a static site

@@ -1,6 +1,6 @@
 // Copies the fields of results from the table of operations to their types: `deno task build fields`.
 
-import { CHECKOUT } from "./harness/checkout.ts";
+import { CHECKOUT } from "../tests/support/harness/checkout.ts";
 import { outdatedSources } from "./result_fields/declarations.ts";
 import { readTree } from "./tidy/tree.ts";
 

@@ -2,12 +2,12 @@
 
 import { assertEquals } from "@std/assert";
 import { parseArgs } from "@std/cli/parse-args";
-import { readBlocks } from "./harness/checkout.ts";
-import { Ports } from "./harness/ports.ts";
-import { Program } from "./harness/program.ts";
-import { runOrThrow } from "./harness/run.ts";
-import { TemporaryDirectory } from "./harness/temporary_directory.ts";
-import { until } from "./harness/until.ts";
+import { readBlocks } from "../tests/support/harness/checkout.ts";
+import { Ports } from "../tests/support/harness/ports.ts";
+import { Program } from "../tests/support/harness/program.ts";
+import { runOrThrow } from "./run.ts";
+import { TemporaryDirectory } from "../tests/support/harness/temporary_directory.ts";
+import { until } from "../tests/support/harness/until.ts";
 import { usageError } from "./usage_error.ts";
 
 const TASK = "stress smoke";

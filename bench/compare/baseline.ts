@@ -1,7 +1,7 @@
 // An earlier commit of RaftKV, as a further system.
 
-import { CHECKOUT } from "../../tools/harness/checkout.ts";
-import { run, runOrThrow } from "../../tools/harness/run.ts";
+import { CHECKOUT } from "../../tests/support/harness/checkout.ts";
+import { run, runOrThrow } from "../../tools/run.ts";
 
 /** The commit of the last release. */
 export const LAST_RELEASE = "afd0609d";

@@ -1,7 +1,7 @@
 // A store with many keys: its memory, the time of a restart after a kill, the effect of a snapshot on
 // writers, and the time that a new member needs.
 
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../../tests/support/harness/until.ts";
 import { settle } from "./cpu_time.ts";
 import { timeOf, VALUE } from "./load.ts";
 import { openLoop, type OpenLoopResult } from "./open_loop.ts";

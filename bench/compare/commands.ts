@@ -1,6 +1,6 @@
 // The command lines of the systems, as they are installed.
 
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../../tests/support/harness/temporary_directory.ts";
 import { bulkKey, fill } from "./bulk.ts";
 import { keyOf, timeOf, VALUE } from "./load.ts";
 import { inTurn, Samples } from "./samples.ts";

@@ -1,9 +1,13 @@
 // etcd with its defaults, and without authentication. Clients use gRPC.
 
-import { EtcdNode, type EtcdTls, untilEtcdLeader } from "../../tools/harness/etcd_cluster.ts";
-import { isInstalled } from "../../tools/harness/installed.ts";
-import { ProcessCluster } from "../../tools/harness/process_cluster.ts";
-import { runOrThrow } from "../../tools/harness/run.ts";
+import {
+  EtcdNode,
+  type EtcdTls,
+  untilEtcdLeader,
+} from "../../tests/support/harness/etcd_cluster.ts";
+import { isInstalled } from "../../tests/support/harness/installed.ts";
+import { ProcessCluster } from "../../tests/support/harness/process_cluster.ts";
+import { runOrThrow } from "../../tools/run.ts";
 import { callOf, putAllCall, putCall, rangeCall, send } from "./grpc.ts";
 import { closedLoop, connectionRate, requestOf } from "./h2load.ts";
 import { keyOf, type Load, type LoadResult, timeOf, VALUE } from "./load.ts";

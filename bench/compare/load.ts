@@ -1,7 +1,7 @@
 // Loads on a leader: the keys that they use, and the generators' results.
 
 import { cpuUsage } from "node:process";
-import { run } from "../../tools/harness/run.ts";
+import { run } from "../../tools/run.ts";
 import { quantile } from "./statistics.ts";
 
 /** Keys of a load that uses more than one. */

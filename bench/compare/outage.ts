@@ -1,6 +1,6 @@
 // The time without an accepted write when the leader is killed, falls silent, or is asked to stop.
 
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../../tests/support/harness/until.ts";
 import type { System, SystemNode } from "./system.ts";
 
 const ATTEMPT_EVERY_MS = 10;

@@ -3,11 +3,11 @@
 
 import { V8_FLAGS } from "../../cli/program.ts";
 import { writeBundle } from "../../tools/bundle.ts";
-import type { Place } from "../../tools/harness/network.ts";
-import { NodeProcess } from "../../tools/harness/node_process.ts";
-import { ProcessCluster } from "../../tools/harness/process_cluster.ts";
-import { runOrThrow } from "../../tools/harness/run.ts";
-import { until } from "../../tools/harness/until.ts";
+import type { Place } from "../../tests/support/harness/network.ts";
+import { NodeProcess } from "../../tests/support/harness/node_process.ts";
+import { ProcessCluster } from "../../tests/support/harness/process_cluster.ts";
+import { runOrThrow } from "../../tools/run.ts";
+import { until } from "../../tests/support/harness/until.ts";
 import { closedLoop, connectionRate, type RepeatedRequest } from "./h2load.ts";
 import { HttpClient } from "./http_client.ts";
 import { keyOf, type Load, type LoadResult, timeOf, VALUE } from "./load.ts";

@@ -2,11 +2,11 @@
 // answers, and three Sentinels for failover. A write counts once WAIT has confirmed it on all running
 // replicas.
 
-import type { Place } from "../../tools/harness/network.ts";
-import { NodeProcess } from "../../tools/harness/node_process.ts";
-import { ProcessCluster } from "../../tools/harness/process_cluster.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { until } from "../../tools/harness/until.ts";
+import type { Place } from "../../tests/support/harness/network.ts";
+import { NodeProcess } from "../../tests/support/harness/node_process.ts";
+import { ProcessCluster } from "../../tests/support/harness/process_cluster.ts";
+import { Program } from "../../tests/support/harness/program.ts";
+import { until } from "../../tests/support/harness/until.ts";
 import type { Load, LoadResult } from "./load.ts";
 import { ask, exchangeOf, RespClient, respLoop, setCommand, waitCommand } from "./resp.ts";
 import type { Pairs, System, SystemNode } from "./system.ts";

@@ -1,6 +1,6 @@
 // The ways in which the clusters of a comparison are deployed.
 
-import type { Site } from "../../tools/harness/site.ts";
+import type { Site } from "../../tests/support/harness/site.ts";
 
 /** The security and the network of all clusters of a table. */
 export interface Setup {

@@ -5,9 +5,9 @@ import { applicationRows, SHAPES } from "../../bench/compare/applications.ts";
 import { ETCD, startEtcd } from "../../bench/compare/etcd_system.ts";
 import { startRaftKv } from "../../bench/compare/raftkv_system.ts";
 import { APPLICATIONS } from "../../bench/compare/setup.ts";
-import { CHECKOUT } from "../../tools/harness/checkout.ts";
-import { run } from "../../tools/harness/run.ts";
-import { Site } from "../../tools/harness/site.ts";
+import { CHECKOUT } from "../support/harness/checkout.ts";
+import { run } from "../../tools/run.ts";
+import { Site } from "../support/harness/site.ts";
 import { needs, slow } from "../support/needs.ts";
 
 const FOLDER = `${CHECKOUT}/bench`;

@@ -1,8 +1,8 @@
 // The choice of a file in a directory with damaged backups, or with those of several stores.
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { until } from "../../tools/harness/until.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { until } from "../support/harness/until.ts";
 import { withNode } from "./in_process_node.ts";
 
 const OTHER = "a".repeat(16);

@@ -2,9 +2,9 @@
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { failure, FakeCluster } from "../client/fake_cluster.ts";
-import { Ports } from "../../tools/harness/ports.ts";
+import { Ports } from "../support/harness/ports.ts";
 import { run as runProgram } from "@raftkv/cli";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 import { FakeSurroundings, type Given, raftkv, type Ran } from "./fake_surroundings.ts";
 import { withNode } from "./in_process_node.ts";
 

@@ -3,8 +3,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { loadCommands } from "../../cli/commands.ts";
 import { needs } from "../support/needs.ts";
-import { run } from "../../tools/harness/run.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { run } from "../../tools/run.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { raftkv } from "./fake_surroundings.ts";
 
 const NO_HOME = { HOME: "/nonexistent" };

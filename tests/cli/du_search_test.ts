@@ -2,8 +2,8 @@
 
 import { assertEquals, assertLess, assertMatch } from "@std/assert";
 import { type Client, put } from "@raftkv/client";
-import { openRemote } from "../../tools/harness/open_deno_kv.ts";
-import { outcomeOf, Site } from "../../tools/harness/site.ts";
+import { openRemote } from "../support/harness/open_deno_kv.ts";
+import { outcomeOf, Site } from "../support/harness/site.ts";
 import { raftkv } from "./fake_surroundings.ts";
 import { withNode } from "./in_process_node.ts";
 

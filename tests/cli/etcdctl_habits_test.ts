@@ -7,7 +7,7 @@ import { HABITS } from "../../cli/parse/etcdctl_habits.ts";
 import { translationOf } from "../../cli/run.ts";
 import { ETCDCTL } from "../support/etcd/servers.ts";
 import { needs } from "../support/needs.ts";
-import { run } from "../../tools/harness/run.ts";
+import { run } from "../../tools/run.ts";
 import { withNode } from "./in_process_node.ts";
 
 /** @throws if the program knows no such command or flag */

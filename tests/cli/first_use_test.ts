@@ -3,10 +3,10 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { run } from "@raftkv/cli";
 import { saysRefused } from "../../cli/failures.ts";
-import { Site } from "../../tools/harness/site.ts";
-import { Ports } from "../../tools/harness/ports.ts";
-import { until } from "../../tools/harness/until.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { Site } from "../support/harness/site.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { until } from "../support/harness/until.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { FakeSurroundings, raftkv } from "./fake_surroundings.ts";
 import { withNode } from "./in_process_node.ts";
 

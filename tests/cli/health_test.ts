@@ -6,8 +6,8 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { RaftKV } from "@raftkv/embed";
-import { Site } from "../../tools/harness/site.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Site } from "../support/harness/site.ts";
+import { until } from "../support/harness/until.ts";
 import { Hosts, IDS } from "../server/membership/hosts.ts";
 import { raftkv } from "./fake_surroundings.ts";
 

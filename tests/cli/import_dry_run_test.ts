@@ -1,7 +1,7 @@
 // The prefix of an import, the predictions of its dry run, and its advice after a failure.
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { Ports } from "../../tools/harness/ports.ts";
+import { Ports } from "../support/harness/ports.ts";
 import { raftkv } from "./fake_surroundings.ts";
 import { withNode, withToken } from "./in_process_node.ts";
 

@@ -10,7 +10,7 @@ import type { EtcdTarget } from "../../cli/commands/etcd/target.ts";
 import { CommandFailure, isInDoubt } from "../../cli/failures.ts";
 import { counted } from "../../cli/parse/units.ts";
 import { ETCD_ERRORS } from "../../server/etcd/protocol/status.ts";
-import { Ports } from "../../tools/harness/ports.ts";
+import { Ports } from "../support/harness/ports.ts";
 import { ScriptedNode } from "../server/etcd/protocol/scripted_node.ts";
 import { FakeSurroundings, raftkv } from "./fake_surroundings.ts";
 import { withNode } from "./in_process_node.ts";

@@ -13,7 +13,7 @@ import {
   type ImportOptions,
   importPairs,
 } from "../../cli/commands/import/importer.ts";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 import { withNode } from "./in_process_node.ts";
 
 const encoder = new TextEncoder();

@@ -1,9 +1,9 @@
 import { assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
 import { readYaml } from "../../cli/commands/import/yaml.ts";
 import { BadLine } from "../../cli/failures.ts";
-import { run } from "../../tools/harness/run.ts";
-import { MAIN } from "../../tools/harness/served_node.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { run } from "../../tools/run.ts";
+import { MAIN } from "../support/harness/served_node.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { withNode } from "./in_process_node.ts";
 
 const read = (text: string) => readYaml(text).map(({ key, value }) => `${key}=${value.json}`);

@@ -2,7 +2,7 @@
 
 import { connect, type Kv } from "@raftkv/client";
 import { loadNodeConfig, startNode } from "@raftkv/server";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { type Given, raftkv, type Ran } from "./fake_surroundings.ts";
 
 /** A node of its own, and the ways to it. */

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertMatch } from "@std/assert";
 import type { RunningNode } from "@raftkv/server";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 import { HASTY, inRole, members, Nodes } from "../server/membership/joining_nodes.ts";
 import { raftkv, type Ran } from "./fake_surroundings.ts";
 

@@ -5,8 +5,8 @@ import { type Client, connect } from "@raftkv/client";
 import { type DenoKv, openKv } from "@raftkv/denokv";
 import { type QueueMessage, type QueueStore, retryFailed } from "@raftkv/denokv/queues/internal";
 import { queueStoreOf } from "../../cli/commands/queue/store.ts";
-import { Site } from "../../tools/harness/site.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Site } from "../support/harness/site.ts";
+import { until } from "../support/harness/until.ts";
 import { drain, failAll, listen } from "../support/failed_messages.ts";
 import { type Given, raftkv, type Ran } from "./fake_surroundings.ts";
 

@@ -13,7 +13,7 @@ import {
 } from "@raftkv/core/raft";
 import { loadNodeConfig, startNode } from "@raftkv/server";
 import { openStore } from "@raftkv/storage";
-import { Ports } from "../../tools/harness/ports.ts";
+import { Ports } from "../support/harness/ports.ts";
 import { raftkv } from "./fake_surroundings.ts";
 
 const IDENTITY = { clusterId: "old", nodeId: "n2" as NodeId };

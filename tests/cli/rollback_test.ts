@@ -5,8 +5,8 @@ import { type Kv, put, rawJson } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { rollbackLine } from "../../cli/commands/rollback/command_line.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { until } from "../../tools/harness/until.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { until } from "../support/harness/until.ts";
 import { withNode } from "./in_process_node.ts";
 
 /** Returns a time after all writes so far, and before the next. */

@@ -10,8 +10,8 @@ import {
 import { run } from "@raftkv/cli";
 import type { Invocation } from "../../cli/command.ts";
 import { memoryShareOf } from "../../cli/commands/serve/memory_share.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { until } from "../../tools/harness/until.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { until } from "../support/harness/until.ts";
 import { FakeSurroundings, raftkv } from "./fake_surroundings.ts";
 
 const ALONE = { RAFTKV_DATA: ":memory:", RAFTKV_LISTEN: "127.0.0.1:0" };

@@ -6,9 +6,9 @@ import { connect } from "@raftkv/client";
 import type { NodeId } from "@raftkv/core/raft";
 import { openStore } from "@raftkv/storage";
 import { batchOf, entriesOf } from "../../storage/testing/fixtures.ts";
-import { Ports } from "../../tools/harness/ports.ts";
-import { runOrThrow } from "../../tools/harness/run.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { runOrThrow } from "../../tools/run.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { FakeSurroundings, type Given, raftkv } from "./fake_surroundings.ts";
 import { needs } from "../support/needs.ts";
 

@@ -1,8 +1,8 @@
 // `--since` leaves out what came before.
 
 import { assertEquals } from "@std/assert";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { until } from "../../tools/harness/until.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { until } from "../support/harness/until.ts";
 import { withNode } from "./in_process_node.ts";
 
 Deno.test("the history of a key and the audit log begin at a revision or a time", async () => {

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
 import { rollbackLine } from "../../cli/commands/rollback/command_line.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { withNode } from "./in_process_node.ts";
 
 Deno.test("a line of Consul or Redis is refused with our form", () =>

@@ -7,7 +7,7 @@ import { KvStateMachine } from "@raftkv/core/kv";
 import { BackupReader, encodeBackup } from "@raftkv/storage/backup";
 import { checkBackup } from "../../cli/commands/snapshot/check_backup.ts";
 import { asOfVersion } from "../../storage/testing/fixtures.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { raftkv } from "./fake_surroundings.ts";
 import { withNode } from "./in_process_node.ts";
 

@@ -3,9 +3,9 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { findingsOf } from "@raftkv/core/api/findings";
 import { listScheduled } from "@raftkv/server/backup-files";
-import { Site } from "../../tools/harness/site.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Site } from "../support/harness/site.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { until } from "../support/harness/until.ts";
 import { Hosts, IDS } from "../server/membership/hosts.ts";
 import { raftkv } from "./fake_surroundings.ts";
 import { withNode } from "./in_process_node.ts";

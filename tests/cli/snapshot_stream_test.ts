@@ -1,8 +1,8 @@
 // Backups through pipes and links, and what a restore warns of.
 
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { runOrThrow } from "../../tools/harness/run.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { runOrThrow } from "../../tools/run.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { needs } from "../support/needs.ts";
 import { raftkv } from "./fake_surroundings.ts";
 import { withNode } from "./in_process_node.ts";

@@ -4,8 +4,8 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { loadNodeConfig, type RunningNode, startNode } from "@raftkv/server";
 import { readIdentity } from "@raftkv/storage";
-import { Ports } from "../../tools/harness/ports.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { until } from "../support/harness/until.ts";
 import { raftkv } from "./fake_surroundings.ts";
 import { withNode } from "./in_process_node.ts";
 

@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { dirname } from "node:path";
 import type { Kv } from "@raftkv/client";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import type { Given } from "./fake_surroundings.ts";
 import { withNode, withToken } from "./in_process_node.ts";
 

@@ -6,7 +6,7 @@ import { ConfigError, loadNodeConfig, NODE_SETTINGS } from "@raftkv/server";
 import { UsageError } from "../../cli/failures.ts";
 import { parseMoment } from "../../cli/parse/moment.ts";
 import { parseDays } from "../../cli/parse/units.ts";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 import { FakeSurroundings, raftkv } from "./fake_surroundings.ts";
 import { withNode } from "./in_process_node.ts";
 

@@ -3,9 +3,9 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { run as runProgram } from "@raftkv/cli";
 import { type Client, connect, put } from "@raftkv/client";
-import { Cluster } from "../../tools/harness/cluster.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Cluster } from "../support/harness/cluster.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { until } from "../support/harness/until.ts";
 import { historyOf, THIRD_RELEASE, withRelease } from "../compat/release.ts";
 import { needs, slow } from "../support/needs.ts";
 import { FakeSurroundings, raftkv, type Ran } from "./fake_surroundings.ts";

@@ -3,7 +3,7 @@
 import { assertEquals, assertLess, assertMatch, assertRejects } from "@std/assert";
 import { connect, KvError } from "@raftkv/client";
 import { anyAborted } from "../../cli/stop_signal.ts";
-import { runOrThrow } from "../../tools/harness/run.ts";
+import { runOrThrow } from "../../tools/run.ts";
 import { HEAP_MEASURING_FLAGS } from "../support/heap.ts";
 import { failure, FakeCluster } from "./fake_cluster.ts";
 import { VirtualTime } from "./virtual_time.ts";

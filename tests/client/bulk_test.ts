@@ -13,7 +13,7 @@ import { LIMITS } from "@raftkv/core";
 import { RaftKV } from "@raftkv/embed";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { isClaimKey } from "../../client/lease/claim_keys.ts";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 
 /** Returns the keys of a prefix with their exact values and leases. */
 async function contentOf(kv: Client, prefix: string): Promise<unknown[]> {

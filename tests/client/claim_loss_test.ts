@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
 import { type Claim, ClaimLostError, type Client, connect } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 import { VirtualTime } from "./virtual_time.ts";
 import { clientOf, type Intercept, refusal } from "./intercepted_client.ts";
 

@@ -4,9 +4,9 @@ import { assertEquals } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
-import { Ports } from "../../tools/harness/ports.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { until } from "../support/harness/until.ts";
 import { slow } from "../support/needs.ts";
 
 slow.test("every kind of call outlives the only member that it was given", async () => {

@@ -2,9 +2,9 @@
 // not keep the program alive.
 
 import { assertEquals } from "@std/assert";
-import { Cluster } from "../../tools/harness/cluster.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Cluster } from "../support/harness/cluster.ts";
+import { Program } from "../support/harness/program.ts";
+import { until } from "../support/harness/until.ts";
 import { bundle } from "./contract/bundle.ts";
 import { needs } from "../support/needs.ts";
 

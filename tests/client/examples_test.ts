@@ -5,8 +5,8 @@ import * as client from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
 import * as z from "zod";
-import { blocksOf, isFragment } from "../../tools/harness/code_blocks.ts";
-import { outcomeOf } from "../../tools/harness/site.ts";
+import { blocksOf, isFragment } from "../support/harness/code_blocks.ts";
+import { outcomeOf } from "../support/harness/site.ts";
 import { readTree } from "../../tools/tidy/tree.ts";
 
 const EXAMPLES = blocksOf(readTree(new URL("../../client/", import.meta.url))).filter(isFragment);

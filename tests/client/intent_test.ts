@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { type Client, connect, type Fetch, increment, KvError } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 const LOCKS = { prefix: "raftkv/locks/" };

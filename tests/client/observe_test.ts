@@ -3,8 +3,8 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { type Client, connect } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { until } from "../../tools/harness/until.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { until } from "../support/harness/until.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 const QUEUE = "raftkv/elections/cron/";

@@ -4,7 +4,7 @@ import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/
 import { type Client, connect, KvError } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
 import { hasShape } from "../../client/http/response_checks.ts";
-import { outcomeOf, Site } from "../../tools/harness/site.ts";
+import { outcomeOf, Site } from "../support/harness/site.ts";
 
 async function useEachMethod(kv: Client): Promise<void> {
   await kv.auth.configure({ audit: true });

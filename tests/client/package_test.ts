@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { runOrThrow } from "../../tools/harness/run.ts";
+import { runOrThrow } from "../../tools/run.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 

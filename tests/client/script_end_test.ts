@@ -2,8 +2,8 @@
 
 import { assertEquals } from "@std/assert";
 import { RaftKV } from "@raftkv/embed";
-import { Program } from "../../tools/harness/program.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { Program } from "../support/harness/program.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { slow } from "../support/needs.ts";
 
 /** Waits without keeping the process alive, for longer than a socket may be idle. */

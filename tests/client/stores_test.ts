@@ -12,8 +12,8 @@ import {
 import { openKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
 import { systemTimers } from "../../client/http/timers.ts";
-import { Ports } from "../../tools/harness/ports.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { until } from "../support/harness/until.ts";
 
 const A = "http://a.test";
 const B = "http://b.test";

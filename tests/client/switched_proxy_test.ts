@@ -5,7 +5,7 @@ import { connect, type ConnectOptions, type Fetch, KvError } from "@raftkv/clien
 import { openKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
 import { systemTimers } from "../../client/http/timers.ts";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 
 const PROXY = "http://proxy.test";
 

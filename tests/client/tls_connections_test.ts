@@ -3,9 +3,9 @@
 import { assertEquals } from "@std/assert";
 import type { ConnectOptions } from "@raftkv/client";
 import { clientTransport } from "../../cli/connect/client_transport.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { Site } from "../../tools/harness/site.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Program } from "../support/harness/program.ts";
+import { Site } from "../support/harness/site.ts";
+import { until } from "../support/harness/until.ts";
 
 /** Passes connections on to a node, like a firewall that can forget them. */
 class Firewall implements Disposable {
@@ -71,7 +71,7 @@ for (const [name, transport] of Object.entries(TRANSPORTS)) {
 
 const TRUSTING_PROGRAM = `
   import { connect } from "${import.meta.resolve("@raftkv/client")}";
-  import { until } from "${import.meta.resolve("../../tools/harness/until.ts")}";
+  import { until } from "${import.meta.resolve("../support/harness/until.ts")}";
   const options = { discover: false, webSocket: false, timeoutMs: 60_000 };
   await using kv = connect({ endpoints: Deno.args, ...options });
   await kv.put("a", 1);

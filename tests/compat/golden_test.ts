@@ -8,10 +8,10 @@
 import { fileURLToPath } from "node:url";
 import { assertEquals, assertGreater, assertMatch } from "@std/assert";
 import { connect, type Kv } from "@raftkv/client";
-import { ServedNode } from "../../tools/harness/served_node.ts";
-import { Ports } from "../../tools/harness/ports.ts";
+import { ServedNode } from "../support/harness/served_node.ts";
+import { Ports } from "../support/harness/ports.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 import { assertDatabase } from "./golden_database.ts";
 import { GOLDEN, GOLDEN_PORTS, GOLDEN_SETS, unpack, unpackFile } from "./golden_set.ts";
 import { assertAsNoted, type Noted, readNoted } from "./noted.ts";

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { defineStateMachine, type OpenOptions, RaftKV } from "@raftkv/embed";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 import { Places } from "../server/machine/releases.ts";
 import { needs } from "../support/needs.ts";
 import { historyOf, THIRD_RELEASE, withRelease } from "./release.ts";

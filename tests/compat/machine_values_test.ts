@@ -4,7 +4,7 @@ import { pathToFileURL } from "node:url";
 import { assertEquals } from "@std/assert";
 import fc from "fast-check";
 import * as todaysCore from "@raftkv/core/internal";
-import { run } from "../../tools/harness/run.ts";
+import { run } from "../../tools/run.ts";
 import { needs } from "../support/needs.ts";
 import { FOURTH_RELEASE, historyOf, withRelease } from "./release.ts";
 

@@ -2,8 +2,8 @@
 // from the metrics of running nodes.
 
 import { assertEquals, assertGreater } from "@std/assert";
-import { CHECKOUT } from "../../tools/harness/checkout.ts";
-import { runOrThrow } from "../../tools/harness/run.ts";
+import { CHECKOUT } from "../support/harness/checkout.ts";
+import { runOrThrow } from "../../tools/run.ts";
 import { needs } from "../support/needs.ts";
 import { historyOf, RELEASES } from "./release.ts";
 

@@ -4,7 +4,7 @@
 // `/internal` promise nothing.
 
 import { assertEquals, assertGreater } from "@std/assert";
-import { runOrThrow } from "../../tools/harness/run.ts";
+import { runOrThrow } from "../../tools/run.ts";
 import { promisedBy, RELEASES } from "./release.ts";
 
 /** The names of one entry point of a package. */

@@ -2,8 +2,8 @@
 
 import { assertEquals } from "@std/assert";
 import { FakeSurroundings } from "../cli/fake_surroundings.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Program } from "../support/harness/program.ts";
+import { until } from "../support/harness/until.ts";
 import { run } from "@raftkv/cli";
 import type { CommandLine } from "./command_lines.ts";
 import { assertHolds, type Exact, isObject, parseExactly } from "./exact_json.ts";

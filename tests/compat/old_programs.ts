@@ -6,8 +6,8 @@ import { fileURLToPath } from "node:url";
 import { assert, assertMatch } from "@std/assert";
 import { historyOf, withRelease } from "./release.ts";
 import { needs } from "../support/needs.ts";
-import { Cluster } from "../../tools/harness/cluster.ts";
-import { runOrThrow } from "../../tools/harness/run.ts";
+import { Cluster } from "../support/harness/cluster.ts";
+import { runOrThrow } from "../../tools/run.ts";
 
 const CONFIG = fileURLToPath(new URL("../../deno.json", import.meta.url));
 /** The promises of a client in every runtime. */

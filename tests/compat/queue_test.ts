@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { withNode } from "../cli/in_process_node.ts";
 import { needs } from "../support/needs.ts";
-import { runOrThrow } from "../../tools/harness/run.ts";
+import { runOrThrow } from "../../tools/run.ts";
 import { historyOf, THIRD_RELEASE, withRelease } from "./release.ts";
 
 /** Enqueues two messages and fails at them, or handles two and prints their types. */

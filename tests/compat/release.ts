@@ -1,7 +1,7 @@
 // An earlier release from the Git history, which can run beside today's code.
 
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { isInstalled } from "../../tools/harness/installed.ts";
+import { isInstalled } from "../support/harness/installed.ts";
 import type { Need } from "../support/needs.ts";
 
 /** The first release with whose programs, data and peers every later one is compatible. */

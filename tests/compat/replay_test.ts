@@ -7,7 +7,7 @@ import { openStore, readIdentity } from "@raftkv/storage";
 import { BackupReader } from "@raftkv/storage/backup";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { joined, restored, snapshotBytes } from "../core/kv/apply.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { GOLDEN, GOLDEN_SETS, unpack, unpackFile } from "./golden_set.ts";
 
 for (const name of GOLDEN_SETS) {

@@ -2,9 +2,9 @@
 
 import { assertEquals, assertGreater, assertLess, assertStringIncludes } from "@std/assert";
 import { findingsOf } from "@raftkv/core/api/findings";
-import { Cluster } from "../../tools/harness/cluster.ts";
-import { MAIN } from "../../tools/harness/served_node.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Cluster } from "../support/harness/cluster.ts";
+import { MAIN } from "../support/harness/served_node.ts";
+import { until } from "../support/harness/until.ts";
 import { raftkv } from "../process/raftkv.ts";
 import { needs } from "../support/needs.ts";
 import { historyOf, RELEASES, withRelease } from "./release.ts";

@@ -5,11 +5,11 @@ import { createHash } from "node:crypto";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { EXIT } from "../../cli/exit_code.ts";
 import { APPLIED_RECORD_NAME } from "../../storage/directory/applied_record.ts";
-import { Cluster } from "../../tools/harness/cluster.ts";
-import { Ports } from "../../tools/harness/ports.ts";
-import { MAIN, ServedNode } from "../../tools/harness/served_node.ts";
-import { until } from "../../tools/harness/until.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { Cluster } from "../support/harness/cluster.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { MAIN, ServedNode } from "../support/harness/served_node.ts";
+import { until } from "../support/harness/until.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";
 import { ask } from "./noted.ts";
 import {

@@ -10,9 +10,9 @@
 import { existsSync } from "node:fs";
 import { assertEquals } from "@std/assert";
 import type { openKv } from "@raftkv/denokv";
-import { Program } from "../../tools/harness/program.ts";
-import { ServedNode } from "../../tools/harness/served_node.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Program } from "../support/harness/program.ts";
+import { ServedNode } from "../support/harness/served_node.ts";
+import { until } from "../support/harness/until.ts";
 import { GOLDEN_PORTS, pack, packFile } from "./golden_set.ts";
 import { ask, note, type Question } from "./noted.ts";
 import { ODD_KEYS, VALUES } from "./odd_content.ts";

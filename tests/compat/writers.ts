@@ -3,7 +3,7 @@
 
 import { assertEquals } from "@std/assert";
 import type { connect, KeyValueJson } from "@raftkv/client";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 
 /** Longer than the restart of a node on a busy machine. */
 const TIMEOUT_MS = 60_000;

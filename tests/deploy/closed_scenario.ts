@@ -2,7 +2,7 @@
 
 import { readdirSync } from "node:fs";
 import { assertEquals, assertMatch } from "@std/assert";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 import { ask } from "./ask.ts";
 import { type Container, Engine } from "./engine.ts";
 import type { Stage } from "./scenario.ts";

@@ -4,7 +4,7 @@
 import { dirname, join } from "node:path";
 import { parse } from "yaml";
 import { z } from "zod";
-import { read } from "../../tools/harness/checkout.ts";
+import { read } from "../support/harness/checkout.ts";
 
 const SERVICE = z.strictObject({
   build: z.string(),

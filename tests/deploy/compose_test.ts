@@ -3,9 +3,9 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { cpSync } from "node:fs";
 import { dirname } from "node:path";
-import { callLargePackage } from "../../tools/harness/large_package.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { CHECKOUT, read } from "../../tools/harness/checkout.ts";
+import { callLargePackage } from "../support/harness/large_package.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { CHECKOUT, read } from "../support/harness/checkout.ts";
 import { readServices } from "./compose_file.ts";
 import { buildImage } from "./image.ts";
 import { NETWORK_NAMESPACES, runScenario, shell } from "./namespaces.ts";

@@ -1,6 +1,6 @@
 // The manual's drills on the manual's cluster. DRILL=name runs one of them.
 
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { needs } from "../support/needs.ts";
 import { prepareInstallation } from "./installation.ts";
 import { NETWORK_NAMESPACES, runScenario } from "./namespaces.ts";

@@ -3,7 +3,7 @@
 // is gone when it ends.
 
 import { join } from "node:path";
-import { Program } from "../../tools/harness/program.ts";
+import { Program } from "../support/harness/program.ts";
 import type { Service } from "./compose_file.ts";
 import type { Image } from "./image.ts";
 import { addToNetwork, openNetwork } from "./namespaces.ts";

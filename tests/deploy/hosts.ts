@@ -1,8 +1,8 @@
 // Three empty hosts in a scenario, and the shell of their operator.
 
-import { Program } from "../../tools/harness/program.ts";
-import { until } from "../../tools/harness/until.ts";
-import { CHECKOUT } from "../../tools/harness/checkout.ts";
+import { Program } from "../support/harness/program.ts";
+import { until } from "../support/harness/until.ts";
+import { CHECKOUT } from "../support/harness/checkout.ts";
 import { addToNetwork, openNetwork, shell } from "./namespaces.ts";
 
 /** The addresses of the hosts. */

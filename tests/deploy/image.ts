@@ -2,8 +2,8 @@
 
 import { cpSync } from "node:fs";
 import { join, relative } from "node:path";
-import { CHECKOUT } from "../../tools/harness/checkout.ts";
-import { runOrThrow } from "../../tools/harness/run.ts";
+import { CHECKOUT } from "../support/harness/checkout.ts";
+import { runOrThrow } from "../../tools/run.ts";
 import { type Instruction, parseDockerfile, type Stage } from "./dockerfile.ts";
 
 /** The files and settings from which a container starts. */

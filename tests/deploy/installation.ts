@@ -2,7 +2,7 @@
 
 import { cpSync } from "node:fs";
 import { dirname } from "node:path";
-import { CHECKOUT, readBlocks } from "../../tools/harness/checkout.ts";
+import { CHECKOUT, readBlocks } from "../support/harness/checkout.ts";
 import { copyContext } from "./image.ts";
 import { shell } from "./namespaces.ts";
 

@@ -1,9 +1,9 @@
 // deploy/kubernetes.yaml and its manual, with kubectl and the control plane. No worker runs the pods.
 
 import { assert, assertEquals, assertNotMatch } from "@std/assert";
-import { CHECKOUT, readBlocks } from "../../tools/harness/checkout.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { until } from "../../tools/harness/until.ts";
+import { CHECKOUT, readBlocks } from "../support/harness/checkout.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { until } from "../support/harness/until.ts";
 import { Kubernetes, PATIENCE, PROGRAMS } from "../server/etcd/programs/kubernetes.ts";
 import { Servers } from "../support/etcd/servers.ts";
 import { needs } from "../support/needs.ts";

@@ -1,8 +1,8 @@
 // A scenario for `deploy/kubernetes.yaml` and docs/containers.md: start, lost volumes, a restore.
 
 import { assertEquals, assertMatch } from "@std/assert";
-import { until } from "../../tools/harness/until.ts";
-import { readBlocks } from "../../tools/harness/checkout.ts";
+import { until } from "../support/harness/until.ts";
+import { readBlocks } from "../support/harness/checkout.ts";
 import { ask } from "./ask.ts";
 import { type Container, Engine } from "./engine.ts";
 import { shell } from "./namespaces.ts";

@@ -3,8 +3,8 @@
 
 import { assert, assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";
-import { readBlocks } from "../../tools/harness/checkout.ts";
-import { until } from "../../tools/harness/until.ts";
+import { readBlocks } from "../support/harness/checkout.ts";
+import { until } from "../support/harness/until.ts";
 import { type Answer, ask, type Question } from "./ask.ts";
 import { bootHosts, HOSTS, logOf, operate } from "./hosts.ts";
 import type { Installation } from "./installation.ts";

@@ -3,9 +3,9 @@
 import { fileURLToPath } from "node:url";
 import { assert } from "@std/assert";
 import { succeeds } from "../storage/real_disk/facilities.ts";
-import { isInstalled } from "../../tools/harness/installed.ts";
+import { isInstalled } from "../support/harness/installed.ts";
 import { type Need, probe } from "../support/needs.ts";
-import { run } from "../../tools/harness/run.ts";
+import { run } from "../../tools/run.ts";
 
 const NAMESPACES = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
 

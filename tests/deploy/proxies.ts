@@ -1,7 +1,7 @@
 // The proxies of `deploy/`, started with files in which only addresses and paths differ.
 
-import { read } from "../../tools/harness/checkout.ts";
-import { Program } from "../../tools/harness/program.ts";
+import { read } from "../support/harness/checkout.ts";
+import { Program } from "../support/harness/program.ts";
 import type { Hosts } from "../server/membership/hosts.ts";
 
 /** A proxy in front of three hosts. */

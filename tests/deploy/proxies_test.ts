@@ -2,9 +2,9 @@
 
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import type { ConnectOptions, Kv } from "@raftkv/client";
-import { Ports } from "../../tools/harness/ports.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { Program } from "../support/harness/program.ts";
+import { until } from "../support/harness/until.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";
 import { BrowserPage } from "../process/browser_page.ts";
 import { Etcdctl, printed } from "../server/etcd/programs/etcdctl.ts";

@@ -3,7 +3,7 @@
 
 import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { connect, type Kv } from "@raftkv/client";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 import type { Service } from "./compose_file.ts";
 import { type Container, Engine } from "./engine.ts";
 import type { Image } from "./image.ts";

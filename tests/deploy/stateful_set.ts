@@ -2,7 +2,7 @@
 
 import { parseAllDocuments } from "yaml";
 import { z } from "zod";
-import { read } from "../../tools/harness/checkout.ts";
+import { read } from "../support/harness/checkout.ts";
 import type { Service } from "./compose_file.ts";
 
 const POD_NAME = z.object({ fieldRef: z.object({ fieldPath: z.literal("metadata.name") }) });

@@ -1,8 +1,8 @@
 // The client in a program outside of the repository, as docs/installation.md installs it.
 
 import { assert, assertEquals } from "@std/assert";
-import { CHECKOUT, readBlocks } from "../../tools/harness/checkout.ts";
-import { run, runOrThrow } from "../../tools/harness/run.ts";
+import { CHECKOUT, readBlocks } from "../support/harness/checkout.ts";
+import { run, runOrThrow } from "../../tools/run.ts";
 
 Deno.test("a program elsewhere uses the client of the repository, with its types", async () => {
   const directory = await Deno.makeTempDir({ prefix: "raftkv_client_" });

@@ -1,7 +1,7 @@
 // The guide "Configuration from git" in its order, with its program running beside the commands.
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { readBlocks } from "../../tools/harness/checkout.ts";
+import { readBlocks } from "../support/harness/checkout.ts";
 import { needs } from "../support/needs.ts";
 import { DocumentsStage } from "./stage.ts";
 

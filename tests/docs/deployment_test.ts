@@ -2,11 +2,11 @@
 
 import { assertEquals } from "@std/assert";
 import { BEYOND_RESTART, EXIT } from "../../cli/exit_code.ts";
-import { CHECKOUT, read, readBlocks } from "../../tools/harness/checkout.ts";
+import { CHECKOUT, read, readBlocks } from "../support/harness/checkout.ts";
 import { prepareInstallation } from "../deploy/installation.ts";
 import type { Manual } from "../deploy/manual_scenario.ts";
 import { NETWORK_NAMESPACES, runScenario, shell } from "../deploy/namespaces.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { needs } from "../support/needs.ts";
 
 const UNIT = read("deploy/raftkv.service");

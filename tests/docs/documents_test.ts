@@ -5,7 +5,7 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { cliPage } from "../../tools/docs_site/cli_page.ts";
 import { readTree } from "../../tools/tidy/tree.ts";
 import { parseCommandLine } from "../cli/parse.ts";
-import { type Block, blocksOf, commandsOf, isFragment } from "../../tools/harness/code_blocks.ts";
+import { type Block, blocksOf, commandsOf, isFragment } from "../support/harness/code_blocks.ts";
 import { COMMANDS, PROGRAMS } from "./expected.ts";
 import { checkProgram } from "./run_program.ts";
 import { RUNNERS } from "./runners.ts";

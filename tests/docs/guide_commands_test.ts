@@ -4,12 +4,12 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { openKv } from "@raftkv/denokv";
 import { defineStateMachine, RaftKV } from "@raftkv/raftkv";
-import { read, readBlocks } from "../../tools/harness/checkout.ts";
-import { blocksOf } from "../../tools/harness/code_blocks.ts";
-import { Ports } from "../../tools/harness/ports.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { Site } from "../../tools/harness/site.ts";
-import { until } from "../../tools/harness/until.ts";
+import { read, readBlocks } from "../support/harness/checkout.ts";
+import { blocksOf } from "../support/harness/code_blocks.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { Program } from "../support/harness/program.ts";
+import { Site } from "../support/harness/site.ts";
+import { until } from "../support/harness/until.ts";
 import { readTree } from "../../tools/tidy/tree.ts";
 import { ETCD, ETCDCTL, Servers } from "../support/etcd/servers.ts";
 import { needs } from "../support/needs.ts";

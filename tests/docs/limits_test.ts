@@ -8,7 +8,7 @@ import { REQUEST_MAX } from "../../core/kv_connect/constants.ts";
 import { REQUEST_PARTS_MAX } from "../../server/json/json_builder.ts";
 import { BODY_DEPTH_MAX } from "../../server/json/json_reader.ts";
 import { WEBSOCKET_LIMITS } from "../../server/websocket/limits.ts";
-import { read } from "../../tools/harness/checkout.ts";
+import { read } from "../support/harness/checkout.ts";
 import { rowsOf } from "./tables.ts";
 
 /** The figures of one column, by the name of the row. */

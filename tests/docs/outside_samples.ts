@@ -2,10 +2,10 @@
 // their paths, so a new one needs no entry.
 
 import { assert, assertEquals } from "@std/assert";
-import { type Block, blocksOf } from "../../tools/harness/code_blocks.ts";
-import type { Project } from "../../tools/harness/install/project.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { until } from "../../tools/harness/until.ts";
+import { type Block, blocksOf } from "../support/harness/code_blocks.ts";
+import type { Project } from "../support/harness/install/project.ts";
+import { Program } from "../support/harness/program.ts";
+import { until } from "../support/harness/until.ts";
 import { readTree } from "../../tools/tidy/tree.ts";
 import type { DocumentsStage } from "./stage.ts";
 

@@ -4,9 +4,9 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { openKv } from "@raftkv/denokv";
 import manifest from "../../deno.json" with { type: "json" };
-import { read, readBlocks } from "../../tools/harness/checkout.ts";
-import { EMBEDDED } from "../../tools/harness/install/programs.ts";
-import { packagesImportedBy, type Project } from "../../tools/harness/install/project.ts";
+import { read, readBlocks } from "../support/harness/checkout.ts";
+import { EMBEDDED } from "../support/harness/install/programs.ts";
+import { packagesImportedBy, type Project } from "../support/harness/install/project.ts";
 import { LINUX, needs } from "../support/needs.ts";
 import {
   type Example,

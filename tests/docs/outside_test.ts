@@ -1,6 +1,6 @@
 // The guides and examples in a project that links the clone. tests/long has the other ways to install.
 
-import { Project } from "../../tools/harness/install/project.ts";
+import { Project } from "../support/harness/install/project.ts";
 import { needs } from "../support/needs.ts";
 import { EXAMPLES, SNIPPETS } from "./outside_samples.ts";
 import { packagesOf, useWithDeno } from "./outside_steps.ts";

@@ -1,7 +1,7 @@
 // Preparations for blocks that need data or files, and replacements in their text.
 
 import type { Kv } from "@raftkv/client";
-import { runOrThrow } from "../../tools/harness/run.ts";
+import { runOrThrow } from "../../tools/run.ts";
 
 /** Texts of a block and their replacements. */
 export type Places = Readonly<Record<string, string>>;

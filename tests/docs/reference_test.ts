@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { connect } from "@raftkv/client";
 import * as z from "zod";
 import { REFERENCE_PATH, referenceMarkdown } from "../../tools/docs_site/reference.ts";
-import { read } from "../../tools/harness/checkout.ts";
+import { read } from "../support/harness/checkout.ts";
 
 Deno.test("the committed reference is current", async () => {
   assertEquals(read(REFERENCE_PATH), await referenceMarkdown(), "Run: deno task build reference");

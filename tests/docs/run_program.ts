@@ -1,7 +1,7 @@
 // Runs a program of the documents, and checks what `expected.ts` says of it.
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import type { Block } from "../../tools/harness/code_blocks.ts";
+import type { Block } from "../support/harness/code_blocks.ts";
 import { PROGRAMS } from "./expected.ts";
 import type { DocumentsStage, Enough, Ran } from "./stage.ts";
 

@@ -3,11 +3,11 @@
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { connect, type Kv } from "@raftkv/client";
-import { Cluster } from "../../tools/harness/cluster.ts";
-import { Ports } from "../../tools/harness/ports.ts";
-import { Program, type ProgramOptions } from "../../tools/harness/program.ts";
-import { MAIN } from "../../tools/harness/served_node.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Cluster } from "../support/harness/cluster.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { Program, type ProgramOptions } from "../support/harness/program.ts";
+import { MAIN } from "../support/harness/served_node.ts";
+import { until } from "../support/harness/until.ts";
 import { prepare } from "./prepare.ts";
 import type { Runner } from "./runners.ts";
 

@@ -2,10 +2,10 @@
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { type EmbeddedKv, RaftKV } from "@raftkv/embed";
-import { CHECKOUT } from "../../tools/harness/checkout.ts";
-import { Ports } from "../../tools/harness/ports.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { until } from "../../tools/harness/until.ts";
+import { CHECKOUT } from "../support/harness/checkout.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { Program } from "../support/harness/program.ts";
+import { until } from "../support/harness/until.ts";
 import { BrowserPage } from "../process/browser_page.ts";
 import { needs } from "../support/needs.ts";
 

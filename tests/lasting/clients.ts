@@ -1,7 +1,7 @@
 // The long-lived clients whose resources are counted: a program in Deno and in Node, and two commands.
 
-import { Program } from "../../tools/harness/program.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Program } from "../support/harness/program.ts";
+import { until } from "../support/harness/until.ts";
 import { DENO_FLAGS, URLS } from "./deployment.ts";
 import type { Orders } from "./resident.ts";
 import { GAUGE_FLAGS, SHARED } from "./resources.ts";

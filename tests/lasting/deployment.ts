@@ -3,7 +3,7 @@
 import { assert } from "@std/assert";
 import type { Client } from "@raftkv/client";
 import { V8_FLAGS } from "../../cli/program.ts";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 import { ManualCluster } from "../deploy/drills/manual_cluster.ts";
 import { HOSTS, logOf, operate } from "../deploy/hosts.ts";
 import type { Installation } from "../deploy/installation.ts";

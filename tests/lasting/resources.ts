@@ -1,7 +1,7 @@
 // Counts the resources of a process, and judges their growth.
 
 import { readdirSync } from "node:fs";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 
 /** The directory of a scenario that all its processes share. It has the gauge and its files. */
 export const SHARED = "/run/lasting";

@@ -3,7 +3,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { assert, assertEquals } from "@std/assert";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 import { bootHosts, HOSTS, logOf } from "../deploy/hosts.ts";
 import type { Installation } from "../deploy/installation.ts";
 import { shell } from "../deploy/namespaces.ts";

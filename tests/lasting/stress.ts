@@ -1,8 +1,8 @@
 // Checks that a state that lasts costs a constant: `deno task stress lasting`.
 
 import { parseArgs } from "@std/cli/parse-args";
-import { runOrThrow } from "../../tools/harness/run.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { runOrThrow } from "../../tools/run.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { parseInteger } from "../../tools/whole_number.ts";
 import { prepareInstallation } from "../deploy/installation.ts";
 import { NETWORK_NAMESPACES, runScenario } from "../deploy/namespaces.ts";

@@ -3,9 +3,9 @@
 import { assertEquals } from "@std/assert";
 import { existsSync, rmSync } from "node:fs";
 import project from "../../deno.json" with { type: "json" };
-import { CHECKOUT } from "../../tools/harness/checkout.ts";
-import { Shell } from "../../tools/harness/install/shell.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { CHECKOUT } from "../support/harness/checkout.ts";
+import { Shell } from "../support/harness/install/shell.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { LINUX, needs } from "../support/needs.ts";
 
 needs(LINUX, "tar").test("an archive has binary, licences, completions and checksum", async () => {

@@ -10,10 +10,10 @@ import { etcdApiRows, kubernetesWorks } from "../../bench/compare/etcd_api.ts";
 import { idleRows } from "../../bench/compare/idle.ts";
 import { KUBERNETES, PLAIN, SETUPS } from "../../bench/compare/setup.ts";
 import { clusterRows, memoryRows } from "../../bench/compare/suite.ts";
-import { CHECKOUT } from "../../tools/harness/checkout.ts";
-import { run } from "../../tools/harness/run.ts";
-import { Site } from "../../tools/harness/site.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { CHECKOUT } from "../support/harness/checkout.ts";
+import { run } from "../../tools/run.ts";
+import { Site } from "../support/harness/site.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { needs, slow } from "../support/needs.ts";
 
 const SYSTEMS = [

@@ -1,12 +1,12 @@
 // Programs behind `raftkv proxy`, with many faults and many watches.
 
 import { assertEquals } from "@std/assert";
-import { openRemote } from "../../tools/harness/open_deno_kv.ts";
+import { openRemote } from "../support/harness/open_deno_kv.ts";
 import { bankThrough } from "../cli/proxy/proxy_bank.ts";
-import { startProxy } from "../../tools/harness/proxy_process.ts";
-import { Cluster } from "../../tools/harness/cluster.ts";
-import { Ports } from "../../tools/harness/ports.ts";
-import { until } from "../../tools/harness/until.ts";
+import { startProxy } from "../support/harness/proxy_process.ts";
+import { Cluster } from "../support/harness/cluster.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { until } from "../support/harness/until.ts";
 
 Deno.test("the books are right after 36 killed and 4 hung leaders", async () => {
   await bankThrough(Array.from({ length: 40 }, (_, round) => round % 10 === 5 ? "hang" : "kill"));

@@ -1,8 +1,8 @@
 // The size of a data directory under many large writes.
 
 import { assertEquals, assertGreater } from "@std/assert";
-import { Cluster } from "../../tools/harness/cluster.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Cluster } from "../support/harness/cluster.ts";
+import { until } from "../support/harness/until.ts";
 
 Deno.test("a node's disk holds a few snapshots and segments, however much was written", async () => {
   await using cluster = await Cluster.start(["--snapshot-log-bytes-min", "4000000"]);

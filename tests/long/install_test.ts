@@ -3,14 +3,14 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { V8_FLAGS } from "../../cli/program.ts";
 import project from "../../deno.json" with { type: "json" };
-import { CHECKOUT, readBlocks } from "../../tools/harness/checkout.ts";
-import { Home } from "../../tools/harness/install/home.ts";
-import { LocalJsr } from "../../tools/harness/install/local_jsr.ts";
-import { EMBEDDED } from "../../tools/harness/install/programs.ts";
-import { buildSources, follow, nodesOf } from "../../tools/harness/install/trial.ts";
-import { NPM_CLI, NPM_CLIENT, WAYS } from "../../tools/harness/install/ways.ts";
-import { Ports } from "../../tools/harness/ports.ts";
-import { until } from "../../tools/harness/until.ts";
+import { CHECKOUT, readBlocks } from "../support/harness/checkout.ts";
+import { Home } from "../support/harness/install/home.ts";
+import { LocalJsr } from "../support/harness/install/local_jsr.ts";
+import { EMBEDDED } from "../support/harness/install/programs.ts";
+import { buildSources, follow, nodesOf } from "../support/harness/install/trial.ts";
+import { NPM_CLI, NPM_CLIENT, WAYS } from "../support/harness/install/ways.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { until } from "../support/harness/until.ts";
 import { needs } from "../support/needs.ts";
 
 needs("npm", "git", "ps").test("every way works with Deno alone or Node alone", async (t) => {

@@ -3,7 +3,7 @@
 import { buildImage } from "../deploy/image.ts";
 import { NETWORK_NAMESPACES, runScenario } from "../deploy/namespaces.ts";
 import { readStatefulSet } from "../deploy/stateful_set.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { needs } from "../support/needs.ts";
 
 needs(NETWORK_NAMESPACES).test(

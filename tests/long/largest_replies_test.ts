@@ -3,7 +3,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { LIMITS } from "@raftkv/core";
 import { openKv } from "@raftkv/denokv";
-import { Site } from "../../tools/harness/site.ts";
+import { Site } from "../support/harness/site.ts";
 
 Deno.test("a client reads the largest replies and the events of the largest values", async () => {
   await using site = new Site();

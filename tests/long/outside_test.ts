@@ -2,10 +2,10 @@
 
 import { assert, assertEquals, assertGreater } from "@std/assert";
 import { SKIP_SYSTEM_TESTS } from "../../tools/gate/report.ts";
-import { CHECKOUT } from "../../tools/harness/checkout.ts";
-import { CLIENT } from "../../tools/harness/install/programs.ts";
-import { NPM_LIBRARIES, packagesImportedBy, Project } from "../../tools/harness/install/project.ts";
-import { Shell } from "../../tools/harness/install/shell.ts";
+import { CHECKOUT } from "../support/harness/checkout.ts";
+import { CLIENT } from "../support/harness/install/programs.ts";
+import { NPM_LIBRARIES, packagesImportedBy, Project } from "../support/harness/install/project.ts";
+import { Shell } from "../support/harness/install/shell.ts";
 import { EXAMPLES, runExample, SNIPPETS } from "../docs/outside_samples.ts";
 import {
   checkTypes,

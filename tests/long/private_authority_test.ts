@@ -1,10 +1,10 @@
 // A proxy that inspects TLS shows a certificate of its own authority, as the server here does.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { CHECKOUT, read } from "../../tools/harness/checkout.ts";
-import { LocalJsr } from "../../tools/harness/install/local_jsr.ts";
-import { Shell } from "../../tools/harness/install/shell.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { CHECKOUT, read } from "../support/harness/checkout.ts";
+import { LocalJsr } from "../support/harness/install/local_jsr.ts";
+import { Shell } from "../support/harness/install/shell.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 
 Deno.test("the variable of the manual lets Deno fetch through a proxy that inspects TLS", async () => {
   using directory = new TemporaryDirectory();

@@ -1,7 +1,7 @@
 // Checks of a page with axe-core.
 
 import { assertEquals } from "@std/assert";
-import { requireLargePackage } from "../../tools/harness/large_package.ts";
+import { requireLargePackage } from "../support/harness/large_package.ts";
 import type { BrowserPage } from "./browser_page.ts";
 
 interface Violation {

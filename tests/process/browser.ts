@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { requireLargePackage } from "../../tools/harness/large_package.ts";
+import { requireLargePackage } from "../support/harness/large_package.ts";
 
 const PLAYWRIGHT = "playwright-core@1.66.1";
 const FLAGS = [

@@ -1,6 +1,6 @@
 // A page in a real browser, used as a person uses it: by the words on its controls.
 
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 import { PAGES } from "../../tools/page/build.ts";
 import { type PageFiles, readModule } from "../../tools/page/page_module.ts";
 import { launchBrowser, type Playwright } from "./browser.ts";

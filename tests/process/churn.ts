@@ -2,9 +2,9 @@
 
 import { assert } from "@std/assert";
 import type { MembersAnswer, MembersBody } from "@raftkv/client";
-import type { Cluster } from "../../tools/harness/cluster.ts";
-import type { ServedNode } from "../../tools/harness/served_node.ts";
-import { until } from "../../tools/harness/until.ts";
+import type { Cluster } from "../support/harness/cluster.ts";
+import type { ServedNode } from "../support/harness/served_node.ts";
+import { until } from "../support/harness/until.ts";
 
 /** Kinds of membership changes. */
 export type ChurnKind = "add" | "remove the leader" | "replace the leader" | "replace a follower";

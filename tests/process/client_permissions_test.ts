@@ -1,10 +1,10 @@
 // Clients in Deno programs that have few permissions.
 
 import { assertEquals } from "@std/assert";
-import { Cluster } from "../../tools/harness/cluster.ts";
-import { CHECKOUT } from "../../tools/harness/checkout.ts";
-import { runOrThrow } from "../../tools/harness/run.ts";
-import { Site } from "../../tools/harness/site.ts";
+import { Cluster } from "../support/harness/cluster.ts";
+import { CHECKOUT } from "../support/harness/checkout.ts";
+import { runOrThrow } from "../../tools/run.ts";
+import { Site } from "../support/harness/site.ts";
 
 /** Runs a script with a command of Deno, and returns its output. */
 function runScript(site: Site, args: readonly string[], script: string): Promise<string> {

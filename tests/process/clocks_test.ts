@@ -10,10 +10,10 @@ import {
 import { describeStatus } from "../../cli/commands/status.ts";
 import { styleOf } from "../../cli/terminal/style.ts";
 import { FakeSink } from "../cli/fake_surroundings.ts";
-import { openRemote } from "../../tools/harness/open_deno_kv.ts";
-import { Cluster } from "../../tools/harness/cluster.ts";
-import type { ServedNode } from "../../tools/harness/served_node.ts";
-import { until } from "../../tools/harness/until.ts";
+import { openRemote } from "../support/harness/open_deno_kv.ts";
+import { Cluster } from "../support/harness/cluster.ts";
+import type { ServedNode } from "../support/harness/served_node.ts";
+import { until } from "../support/harness/until.ts";
 import { slow } from "../support/needs.ts";
 
 const WRONG_CLOCK = ["--preload", new URL("./wrong_clock.ts", import.meta.url).href];

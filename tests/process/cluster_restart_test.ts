@@ -2,13 +2,13 @@
 
 import { rmSync } from "node:fs";
 import { assertEquals, assertMatch } from "@std/assert";
-import { readBlocks } from "../../tools/harness/checkout.ts";
-import { Ports } from "../../tools/harness/ports.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { runOrThrow } from "../../tools/harness/run.ts";
-import { MAIN } from "../../tools/harness/served_node.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { until } from "../../tools/harness/until.ts";
+import { readBlocks } from "../support/harness/checkout.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { Program } from "../support/harness/program.ts";
+import { runOrThrow } from "../../tools/run.ts";
+import { MAIN } from "../support/harness/served_node.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { until } from "../support/harness/until.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";
 import { LINUX, needs } from "../support/needs.ts";
 import { shown } from "./place.ts";

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { Place, shown } from "./place.ts";
-import type { Program } from "../../tools/harness/program.ts";
+import type { Program } from "../support/harness/program.ts";
 import { signalTo } from "./signal.ts";
 
 async function put(port: number, value: string): Promise<void> {

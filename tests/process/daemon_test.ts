@@ -1,11 +1,11 @@
 // What a node learns from its process: whether it is a daemon, and why it cannot listen.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { Program } from "../../tools/harness/program.ts";
-import { run } from "../../tools/harness/run.ts";
-import { MAIN } from "../../tools/harness/served_node.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Program } from "../support/harness/program.ts";
+import { run } from "../../tools/run.ts";
+import { MAIN } from "../support/harness/served_node.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { until } from "../support/harness/until.ts";
 import { NETWORK_NAMESPACES } from "../deploy/namespaces.ts";
 import { LINUX, needs } from "../support/needs.ts";
 

@@ -3,10 +3,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { connect, KvError } from "@raftkv/client";
 import { facility, mountSmallDisk } from "../storage/real_disk/facilities.ts";
-import { Ports } from "../../tools/harness/ports.ts";
-import { MAIN } from "../../tools/harness/served_node.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { MAIN } from "../support/harness/served_node.ts";
+import { Program } from "../support/harness/program.ts";
+import { until } from "../support/harness/until.ts";
 import { needs } from "../support/needs.ts";
 
 const SMALL_DISK = await facility(() => mountSmallDisk(64));

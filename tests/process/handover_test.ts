@@ -1,8 +1,8 @@
 // A leader that is asked to stop while clients write.
 
 import { assertEquals } from "@std/assert";
-import { Cluster } from "../../tools/harness/cluster.ts";
-import type { ServedNode } from "../../tools/harness/served_node.ts";
+import { Cluster } from "../support/harness/cluster.ts";
+import type { ServedNode } from "../support/harness/served_node.ts";
 import { Load } from "./load.ts";
 import { slow } from "../support/needs.ts";
 

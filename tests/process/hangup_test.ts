@@ -2,13 +2,13 @@
 
 import { assertEquals } from "@std/assert";
 import { nodeInvocation } from "../../cli/program.ts";
-import { CHECKOUT } from "../../tools/harness/checkout.ts";
-import { Shell } from "../../tools/harness/install/shell.ts";
-import { Ports } from "../../tools/harness/ports.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { MAIN } from "../../tools/harness/served_node.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { until } from "../../tools/harness/until.ts";
+import { CHECKOUT } from "../support/harness/checkout.ts";
+import { Shell } from "../support/harness/install/shell.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { Program } from "../support/harness/program.ts";
+import { MAIN } from "../support/harness/served_node.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { until } from "../support/harness/until.ts";
 import { LINUX, needs } from "../support/needs.ts";
 
 /** On a terminal, nohup also replaces the input. */

@@ -8,10 +8,10 @@ import { failedPage } from "@raftkv/denokv/queues/internal";
 import { queueStoreOf } from "../../cli/commands/queue/store.ts";
 import { examplesOf } from "../../cli/command.ts";
 import { loadCommands } from "../../cli/commands.ts";
-import { Cluster } from "../../tools/harness/cluster.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { MAIN } from "../../tools/harness/served_node.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Cluster } from "../support/harness/cluster.ts";
+import { Program } from "../support/harness/program.ts";
+import { MAIN } from "../support/harness/served_node.ts";
+import { until } from "../support/harness/until.ts";
 import { drain, failAll } from "../support/failed_messages.ts";
 import { needs } from "../support/needs.ts";
 

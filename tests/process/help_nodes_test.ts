@@ -4,11 +4,11 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { examplesOf } from "../../cli/command.ts";
 import { loadCommands } from "../../cli/commands.ts";
-import { Cluster } from "../../tools/harness/cluster.ts";
-import { Ports } from "../../tools/harness/ports.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { MAIN } from "../../tools/harness/served_node.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Cluster } from "../support/harness/cluster.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { Program } from "../support/harness/program.ts";
+import { MAIN } from "../support/harness/served_node.ts";
+import { until } from "../support/harness/until.ts";
 import { needs } from "../support/needs.ts";
 
 const COMMANDS = await loadCommands();

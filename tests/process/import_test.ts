@@ -1,8 +1,8 @@
 // An import of real data: every package of this machine and its version.
 
 import { assert, assertEquals } from "@std/assert";
-import { Cluster } from "../../tools/harness/cluster.ts";
-import { runOrThrow } from "../../tools/harness/run.ts";
+import { Cluster } from "../support/harness/cluster.ts";
+import { runOrThrow } from "../../tools/run.ts";
 import { raftkv } from "./raftkv.ts";
 import { needs } from "../support/needs.ts";
 

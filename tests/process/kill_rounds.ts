@@ -3,11 +3,11 @@
 
 import { assertEquals } from "@std/assert";
 import { changeMembers, CHURN_KINDS, type ChurnKind } from "./churn.ts";
-import { Cluster } from "../../tools/harness/cluster.ts";
+import { Cluster } from "../support/harness/cluster.ts";
 import { flipByteIn, type FlippedByte } from "./flipped_byte.ts";
 import { Load } from "./load.ts";
-import type { ServedNode } from "../../tools/harness/served_node.ts";
-import { until } from "../../tools/harness/until.ts";
+import type { ServedNode } from "../support/harness/served_node.ts";
+import { until } from "../support/harness/until.ts";
 
 /** Options of the rounds. */
 export interface KillOptions {

@@ -2,9 +2,9 @@
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { nodeInvocation } from "../../cli/program.ts";
-import { run } from "../../tools/harness/run.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { MAIN } from "../../tools/harness/served_node.ts";
+import { run } from "../../tools/run.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { MAIN } from "../support/harness/served_node.ts";
 import { needs } from "../support/needs.ts";
 import { NETWORK_NAMESPACES } from "../deploy/namespaces.ts";
 

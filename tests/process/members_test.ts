@@ -3,11 +3,11 @@
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { remove, replace, untilVotes } from "./churn.ts";
-import { Cluster, electionTimeout } from "../../tools/harness/cluster.ts";
+import { Cluster, electionTimeout } from "../support/harness/cluster.ts";
 import { Load } from "./load.ts";
 import { curl, wordsOf } from "./prompt.ts";
 import { raftkv } from "./raftkv.ts";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 import { needs, slow } from "../support/needs.ts";
 
 slow.test("every member is replaced by another while clients write, and no write fails", async () => {

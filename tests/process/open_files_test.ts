@@ -2,11 +2,11 @@
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { nodeInvocation } from "../../cli/program.ts";
-import { rawConnect } from "../../tools/harness/raw_http.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { MAIN } from "../../tools/harness/served_node.ts";
-import { until } from "../../tools/harness/until.ts";
+import { rawConnect } from "../support/harness/raw_http.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { Program } from "../support/harness/program.ts";
+import { MAIN } from "../support/harness/served_node.ts";
+import { until } from "../support/harness/until.ts";
 import { needs } from "../support/needs.ts";
 
 function serve(dataDir: string, data: string): Program {

@@ -2,10 +2,10 @@
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { fileURLToPath } from "node:url";
-import { Ports } from "../../tools/harness/ports.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { MAIN } from "../../tools/harness/served_node.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { Program } from "../support/harness/program.ts";
+import { MAIN } from "../support/harness/served_node.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { withNode } from "../cli/in_process_node.ts";
 import { LINUX, needs, slow } from "../support/needs.ts";
 import { shown } from "./place.ts";

@@ -1,9 +1,9 @@
 // A leader that is paused and resumes in the belief that it still leads.
 
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { Cluster } from "../../tools/harness/cluster.ts";
+import { Cluster } from "../support/harness/cluster.ts";
 import { Load } from "./load.ts";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 import { slow } from "../support/needs.ts";
 
 slow.test("a paused leader is replaced, and answers no linearizable read from its past", async () => {

@@ -1,12 +1,12 @@
 // `deno task cluster` on ports and in a directory of a test.
 
 import { assert } from "@std/assert";
-import { Ports } from "../../tools/harness/ports.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { MAIN } from "../../tools/harness/served_node.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { Program } from "../support/harness/program.ts";
+import { MAIN } from "../support/harness/served_node.ts";
 import { task } from "./raftkv.ts";
 import { signalTo } from "./signal.ts";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 
 /** Settings in which a test's cluster differs from the others. */
 interface Setting {

@@ -1,6 +1,6 @@
 // Command lines of a prompt, run without a shell.
 
-import { run } from "../../tools/harness/run.ts";
+import { run } from "../../tools/run.ts";
 
 /** Splits a line into words at spaces, as a shell does with plain and quoted words. */
 export function wordsOf(line: string): readonly string[] {

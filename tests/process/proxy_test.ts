@@ -2,12 +2,12 @@
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { nodeInvocation } from "../../cli/program.ts";
-import { Ports } from "../../tools/harness/ports.ts";
-import { Program } from "../../tools/harness/program.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { Program } from "../support/harness/program.ts";
 import { task } from "./raftkv.ts";
-import { MAIN } from "../../tools/harness/served_node.ts";
-import { Site } from "../../tools/harness/site.ts";
-import { until } from "../../tools/harness/until.ts";
+import { MAIN } from "../support/harness/served_node.ts";
+import { Site } from "../support/harness/site.ts";
+import { until } from "../support/harness/until.ts";
 
 /** A proxy that refuses every request with a response of its own. */
 class Proxy implements AsyncDisposable {

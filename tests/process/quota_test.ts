@@ -2,9 +2,9 @@
 
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { KvError } from "@raftkv/client";
-import { Cluster } from "../../tools/harness/cluster.ts";
+import { Cluster } from "../support/harness/cluster.ts";
 import { raftkv } from "./raftkv.ts";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 import { slow } from "../support/needs.ts";
 
 const MIB = 2 ** 20;

@@ -1,8 +1,8 @@
 // The command line, run as at a prompt.
 
 import { fileURLToPath } from "node:url";
-import { Program } from "../../tools/harness/program.ts";
-import { type Finished, run } from "../../tools/harness/run.ts";
+import { Program } from "../support/harness/program.ts";
+import { type Finished, run } from "../../tools/run.ts";
 
 const CHECKOUT = new URL("../../", import.meta.url);
 

@@ -5,10 +5,10 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { copy } from "@std/fs/copy";
 import { existsSync } from "node:fs";
 import { EXIT } from "../../cli/exit_code.ts";
-import { Cluster } from "../../tools/harness/cluster.ts";
-import { Ports } from "../../tools/harness/ports.ts";
-import { ServedNode } from "../../tools/harness/served_node.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Cluster } from "../support/harness/cluster.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { ServedNode } from "../support/harness/served_node.ts";
+import { until } from "../support/harness/until.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";
 import { slow } from "../support/needs.ts";
 

@@ -1,8 +1,8 @@
 // A follower whose next entries the others have compacted.
 
-import { Cluster } from "../../tools/harness/cluster.ts";
+import { Cluster } from "../support/harness/cluster.ts";
 import { Load } from "./load.ts";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "../support/harness/until.ts";
 import { slow } from "../support/needs.ts";
 
 /** A log size that a node never reaches, so that it takes no snapshot of its own. */

@@ -5,11 +5,11 @@ import { connect, type Kv } from "@raftkv/client";
 import project from "../../deno.json" with { type: "json" };
 import { nodePermissions } from "../../cli/program.ts";
 import { INSTALLED_PERMISSIONS } from "../../tools/compile/missing_runtime.ts";
-import { Ports } from "../../tools/harness/ports.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { MAIN } from "../../tools/harness/served_node.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { Program } from "../support/harness/program.ts";
+import { MAIN } from "../support/harness/served_node.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { until } from "../support/harness/until.ts";
 import { succeeds } from "../storage/real_disk/facilities.ts";
 import { LINUX, needs, probe, slow } from "../support/needs.ts";
 

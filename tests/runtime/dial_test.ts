@@ -1,9 +1,9 @@
 // What the runtime keeps of connections that never came about.
 
 import { assertLess } from "@std/assert";
-import { Ports } from "../../tools/harness/ports.ts";
-import { runOrThrow } from "../../tools/harness/run.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { Ports } from "../support/harness/ports.ts";
+import { runOrThrow } from "../../tools/run.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { NETWORK_NAMESPACES } from "../deploy/namespaces.ts";
 import { needs } from "../support/needs.ts";
 import { assertFault, resultOfScript } from "./fault.ts";

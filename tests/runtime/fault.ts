@@ -2,9 +2,9 @@
 // code that can go as soon as RaftKV requires that release of Deno.
 
 import { assert } from "@std/assert";
-import { Program, type ProgramEnd } from "../../tools/harness/program.ts";
-import type { Finished } from "../../tools/harness/run.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { Program, type ProgramEnd } from "../support/harness/program.ts";
+import type { Finished } from "../../tools/run.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 
 /** The address of every server in these tests. */
 export const LOOPBACK = { hostname: "127.0.0.1", port: 0 };

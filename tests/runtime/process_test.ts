@@ -2,7 +2,7 @@
 
 import { serialize } from "node:v8";
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { LINUX, needs } from "../support/needs.ts";
 import { assertFault, LOOPBACK, resultOfScript } from "./fault.ts";
 

@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { ByteSlab } from "@raftkv/core/codec";
 import { listenPlain, urlOfAddress } from "@raftkv/server/listener";
-import { Site } from "../../tools/harness/site.ts";
+import { Site } from "../support/harness/site.ts";
 
 /** On both sides of the size of each buffer. */
 const SIZES = [2_048, 4_096, 8_192, 16_384, 65_536, 131_072, 262_144].flatMap((

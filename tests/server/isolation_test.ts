@@ -3,8 +3,8 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
 import { ByteBudget, SMALL_REQUEST_BYTES } from "../../server/flow/byte_budget.ts";
-import { Site } from "../../tools/harness/site.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Site } from "../support/harness/site.ts";
+import { until } from "../support/harness/until.ts";
 import { takeAllWindows } from "./flow/take_windows.ts";
 import { ManualClock } from "../support/host.ts";
 import { spendBudget } from "../support/spent_budget.ts";

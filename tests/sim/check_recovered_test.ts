@@ -5,7 +5,7 @@ import { InvariantViolation } from "@raftkv/core";
 import type { DurableState } from "@raftkv/core/raft";
 import { SimulatedDisk } from "@raftkv/sim";
 import { checkRecovered } from "../../sim/storage/check_recovered.ts";
-import { position, snapshot } from "../../tools/harness/raft_messages.ts";
+import { position, snapshot } from "../support/harness/raft_messages.ts";
 
 /** A log that begins behind entry 36, without a snapshot that reaches it. */
 function withoutState(ledger: SimulatedDisk): DurableState {

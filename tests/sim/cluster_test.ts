@@ -3,7 +3,7 @@ import type { BatchId, NodeId, PersistBatch, Term } from "@raftkv/core/raft";
 import type { RequestId } from "@raftkv/core/replica";
 import { Cluster, type ClusterOptions } from "@raftkv/sim";
 import { JournalMachine, line } from "../support/journal_machine.ts";
-import { entries } from "../../tools/harness/raft_messages.ts";
+import { entries } from "../support/harness/raft_messages.ts";
 
 function cluster(options: Partial<ClusterOptions<number>> = {}): Cluster<number> {
   return new Cluster<number>({

@@ -17,7 +17,7 @@ import {
   timeoutNow,
   vote,
   voteRequest,
-} from "../../tools/harness/raft_messages.ts";
+} from "../support/harness/raft_messages.ts";
 
 const { electionTimeoutMsMax, electionTimeoutMsMin } = DEFAULT_TIMING;
 

@@ -2,7 +2,7 @@
 
 import type { LogIndex } from "@raftkv/core/raft";
 import { refuses } from "../support/impostors.ts";
-import { accepted, chunkAnswer, voteRequest } from "../../tools/harness/raft_messages.ts";
+import { accepted, chunkAnswer, voteRequest } from "../support/harness/raft_messages.ts";
 
 refuses("an acknowledgement of what is not durable", "I19 durable before promised", (scene) => {
   scene.write(scene.n1, [3]).send(accepted(3, 2));

@@ -19,7 +19,7 @@ import {
   timeoutNow,
   vote,
   voteRequest,
-} from "../../tools/harness/raft_messages.ts";
+} from "../support/harness/raft_messages.ts";
 
 const { electionTimeoutMsMin } = DEFAULT_TIMING;
 

@@ -15,7 +15,7 @@ import {
   members,
   rejected,
   snapshot,
-} from "../../tools/harness/raft_messages.ts";
+} from "../support/harness/raft_messages.ts";
 
 const { electionTimeoutMsMin } = DEFAULT_TIMING;
 

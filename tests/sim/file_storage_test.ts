@@ -14,7 +14,7 @@ import { Cluster, EventQueue, FileStorage, SimulatedDisk } from "@raftkv/sim";
 import type { File } from "@raftkv/storage";
 import { type MemoryVfs, yieldToEventLoop } from "@raftkv/storage/memory";
 import { JournalMachine, line } from "../support/journal_machine.ts";
-import { entries } from "../../tools/harness/raft_messages.ts";
+import { entries } from "../support/harness/raft_messages.ts";
 
 /** From its call on, no file of the disk is synced any more, without an error. */
 function tamper(vfs: MemoryVfs): () => void {

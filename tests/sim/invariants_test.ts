@@ -16,7 +16,7 @@ import {
   snapshot,
   vote,
   voteRequest,
-} from "../../tools/harness/raft_messages.ts";
+} from "../support/harness/raft_messages.ts";
 
 refuses("two leaders in a term", "I1 election safety", (scene) => {
   const { n1, n2, n3 } = scene;

@@ -4,7 +4,7 @@ import { assertEquals } from "@std/assert";
 import type { SnapshotMeta } from "@raftkv/core/raft";
 
 import { type NodeStorage, SaveQueue } from "@raftkv/sim";
-import { snapshot } from "../../tools/harness/raft_messages.ts";
+import { snapshot } from "../support/harness/raft_messages.ts";
 
 /** A disk that saves on command. */
 class Disk implements Pick<NodeStorage, "saveSnapshot"> {

@@ -7,7 +7,7 @@ import { MemoryVfs } from "@raftkv/storage/memory";
 import { APPLIED_RECORD_NAME as NAME } from "../../storage/directory/applied_record.ts";
 import { pointOf } from "../../storage/testing/fixtures.ts";
 import { createDataDirectory } from "../../storage/tools/create_directory.ts";
-import { position } from "../../tools/harness/raft_messages.ts";
+import { position } from "../support/harness/raft_messages.ts";
 import { IDENTITY, openOn, PATH } from "./workload.ts";
 
 /** Returns a disk whose store has recorded these entries one by one, and is still open. */

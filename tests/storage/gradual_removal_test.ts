@@ -3,8 +3,8 @@ import { SnapshotStore } from "../../storage/snapshot/snapshot_store.ts";
 import { denoVfs } from "../../storage/vfs/deno_vfs.ts";
 import type { Directory } from "../../storage/vfs/vfs.ts";
 import { snapshotName } from "../../storage/snapshot/snapshot_header.ts";
-import { snapshot } from "../../tools/harness/raft_messages.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { snapshot } from "../support/harness/raft_messages.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 
 const SIZE_BYTES = 9 * 2 ** 20;
 

@@ -3,7 +3,7 @@ import { DirectoryInUseError, openStore } from "@raftkv/storage";
 import { denoVfs } from "../../storage/vfs/deno_vfs.ts";
 import type { NodeId } from "@raftkv/core/raft";
 import { needs } from "../support/needs.ts";
-import { run } from "../../tools/harness/run.ts";
+import { run } from "../../tools/run.ts";
 
 const IDENTITY = { clusterId: "c1", nodeId: "n1" as NodeId };
 const CHILDREN = 600;

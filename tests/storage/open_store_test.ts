@@ -25,7 +25,7 @@ import {
   slicesOf,
   stateOf,
 } from "../../storage/testing/fixtures.ts";
-import { run } from "../../tools/harness/run.ts";
+import { run } from "../../tools/run.ts";
 import { openOn, PATH } from "./workload.ts";
 import { LINUX, needs } from "../support/needs.ts";
 

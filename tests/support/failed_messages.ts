@@ -1,7 +1,7 @@
 // Failed messages, as a real listener leaves them.
 
 import type { DenoKv } from "@raftkv/denokv";
-import { until } from "../../tools/harness/until.ts";
+import { until } from "./harness/until.ts";
 
 /** Runs a listener until the result is disposed of. */
 export function listen(kv: DenoKv, handler: Parameters<DenoKv["listenQueue"]>[0]): AsyncDisposable {

@@ -17,7 +17,7 @@ import type {
 } from "@raftkv/core/raft";
 import { InvariantChecker, type NodeInput, type ObservableNode } from "@raftkv/sim";
 import { encodeMessage } from "@raftkv/core/codec";
-import { entries, members, vote, voteRequest } from "../../tools/harness/raft_messages.ts";
+import { entries, members, vote, voteRequest } from "./harness/raft_messages.ts";
 
 /** A node whose status a test can falsify. */
 export class Impostor implements ObservableNode {

@@ -3,9 +3,9 @@
 import { loadNodeConfig, type RunningNode } from "@raftkv/server";
 import { type Host, startNodeOn, systemHost } from "@raftkv/server/internal";
 import type { PeerSocket } from "@raftkv/transport";
-import { Ports } from "../../tools/harness/ports.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { until } from "../../tools/harness/until.ts";
+import { Ports } from "./harness/ports.ts";
+import { TemporaryDirectory } from "./harness/temporary_directory.ts";
+import { until } from "./harness/until.ts";
 
 const IDS = ["n1", "n2", "n3"];
 

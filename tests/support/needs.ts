@@ -2,7 +2,7 @@
 // `deno task test:system`, which skips a test, with the reason, if the machine lacks what it needs.
 
 import { SKIP_SYSTEM_TESTS, SYSTEM_TAG } from "../../tools/gate/report.ts";
-import { isInstalled } from "../../tools/harness/installed.ts";
+import { isInstalled } from "./harness/installed.ts";
 
 /** The name of a program, or the result of a {@linkcode probe}. */
 export type Need = string | { readonly whyMissing: string | null };

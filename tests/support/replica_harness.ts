@@ -28,13 +28,7 @@ import {
 } from "@raftkv/core/replica";
 import { pcg32 } from "../../core/random.ts";
 import { JournalMachine, line } from "./journal_machine.ts";
-import {
-  accepted,
-  entries,
-  heartbeat,
-  heartbeatAnswer,
-  members,
-} from "../../tools/harness/raft_messages.ts";
+import { accepted, entries, heartbeat, heartbeatAnswer, members } from "./harness/raft_messages.ts";
 
 /** Initial state of a replica on the harness. */
 export interface ReplicaHarnessOptions {

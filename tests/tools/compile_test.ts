@@ -2,7 +2,7 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { existsSync } from "node:fs";
 import { describeMissingRuntime } from "../../tools/compile/missing_runtime.ts";
 import { LINUX, needs } from "../support/needs.ts";
-import { run } from "../../tools/harness/run.ts";
+import { run } from "../../tools/run.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 

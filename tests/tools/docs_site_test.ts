@@ -4,7 +4,7 @@ import { walk } from "../../cli/command.ts";
 import { loadCommands } from "../../cli/commands.ts";
 import { cliPage } from "../../tools/docs_site/cli_page.ts";
 import { GROUPS, pageOf, titleOf } from "../../tools/docs_site/pages.ts";
-import { read } from "../../tools/harness/checkout.ts";
+import { read } from "../support/harness/checkout.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 const PAGES = GROUPS.flatMap(({ pages }) => pages);

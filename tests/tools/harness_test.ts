@@ -1,8 +1,8 @@
 // The parts of the kit that other tests rely on to fail, and to keep their nodes apart.
 
 import { assertEquals, assertRejects } from "@std/assert";
-import { Network } from "../../tools/harness/network.ts";
-import { run, runOrThrow } from "../../tools/harness/run.ts";
+import { Network } from "../support/harness/network.ts";
+import { run, runOrThrow } from "../../tools/run.ts";
 
 const FAILING = `console.log(await new Response(Deno.stdin.readable).text());
   console.error(Deno.env.get("REASON"));

@@ -4,7 +4,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { walkSync } from "@std/fs/walk";
 import { MEMBERS, ROOT } from "../../tools/lint/source_file.ts";
-import { requireLargePackage } from "../../tools/harness/large_package.ts";
+import { requireLargePackage } from "../support/harness/large_package.ts";
 import { slow } from "../support/needs.ts";
 
 // The build for browsers starts no programs.

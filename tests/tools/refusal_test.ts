@@ -1,7 +1,7 @@
 // Tools refuse flags that they do not know with one line, which names their help.
 
 import { assertEquals } from "@std/assert";
-import { run } from "../../tools/harness/run.ts";
+import { run } from "../../tools/run.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 

@@ -1,8 +1,8 @@
 // The reference shows the fields of results, and they are those of the table of operations.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { CHECKOUT } from "../../tools/harness/checkout.ts";
-import { runOrThrow } from "../../tools/harness/run.ts";
+import { CHECKOUT } from "../support/harness/checkout.ts";
+import { runOrThrow } from "../../tools/run.ts";
 import { outdatedSources } from "../../tools/result_fields/declarations.ts";
 import { readTree } from "../../tools/tidy/tree.ts";
 

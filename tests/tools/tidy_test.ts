@@ -162,3 +162,8 @@ Deno.test("only tests import files of tests/", () => {
   const tree = new Map([["tests/a.ts", ""], ["tests/b.ts", text], ["bench/c.ts", text]]);
   assertEquals(importsOfTests(tree).map(({ path }) => path), ["bench/c.ts"]);
 });
+
+Deno.test("a benchmark may import the harness", () => {
+  const path = "tests/support/harness/a.ts";
+  assertEquals(importsOfTests(treeOf({ [path]: "", "bench/c.ts": `import "../${path}";` })), []);
+});

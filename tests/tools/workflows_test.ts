@@ -3,9 +3,9 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import project from "../../deno.json" with { type: "json" };
 import { writeBundle } from "../../tools/bundle.ts";
-import { CHECKOUT, read } from "../../tools/harness/checkout.ts";
-import { run } from "../../tools/harness/run.ts";
-import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { CHECKOUT, read } from "../support/harness/checkout.ts";
+import { run } from "../../tools/run.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { SUBTASKS } from "../../tools/task/subtasks.ts";
 import { needs } from "../support/needs.ts";
 

@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { LOOKUPS_MAX, SharedLookups, UnansweredLookupError } from "../../transport/lookup.ts";
-import { runOrThrow } from "../../tools/harness/run.ts";
+import { runOrThrow } from "../../tools/run.ts";
 import { A, B, closeAll } from "./linked_pair.ts";
 import { memberOf, VirtualNet } from "./virtual.ts";
 

@@ -7,7 +7,7 @@ import { dialWs } from "../../transport/open_mesh.ts";
 import { IGNORE_EVENTS } from "../../transport/peer_socket.ts";
 import { listenNative, listenWs, type LoopbackNode, startNode } from "./loopback.ts";
 import { nodeId } from "./virtual.ts";
-import { Ports } from "../../tools/harness/ports.ts";
+import { Ports } from "../support/harness/ports.ts";
 
 const A = nodeId("a");
 const B = nodeId("b");

@@ -44,7 +44,7 @@ export function sourceFileOf(filename: string): SourceFile {
 
 /** Whether the file is code that others read and run, not a test, a harness or a linked package. */
 export function isProduction(place: SourceFile): boolean {
-  if (/^tools\/(?:harness|links)\//.test(place.path)) return false;
+  if (place.path.startsWith("tools/links/")) return false;
   return place.member !== null || /^(?:mod\.ts$|deprecated\.ts$|tools\/)/.test(place.path);
 }
 

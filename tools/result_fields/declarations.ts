@@ -7,9 +7,9 @@
 // program could not assign to `Json`.
 
 import { parseShape, type Shape } from "@raftkv/core/api";
-import { CHECKOUT } from "../harness/checkout.ts";
-import { runOrThrow } from "../harness/run.ts";
-import { TemporaryDirectory } from "../harness/temporary_directory.ts";
+import { CHECKOUT } from "../../tests/support/harness/checkout.ts";
+import { runOrThrow } from "../run.ts";
+import { TemporaryDirectory } from "../../tests/support/harness/temporary_directory.ts";
 import type { Tree } from "../tidy/tree.ts";
 import { type DocumentedField, DocumentedTable, shapeAt } from "./table.ts";
 

@@ -16,7 +16,8 @@ const REFERENCES: readonly RegExp[] = [
 ];
 
 const TEST_ENTRY = /^(?:tests|bench)\/.*_(?:test|bench)\.ts$|^examples\/.*\.ts$/;
-const TEST_FILE = /^(?:tests|bench|examples|tools\/harness)\//;
+const TEST_FILE = /^(?:tests|bench|examples)\//;
+const HARNESS = "tests/support/harness/";
 
 /** Finds circles among files. */
 export function circles(tree: Tree): Problem[] {
@@ -57,13 +58,13 @@ export function deadFiles(tree: Tree): Problem[] {
   return problems;
 }
 
-/** Finds files outside `tests/` that import a file of it. */
+/** Finds files outside `tests/` that import a file of it, other than the harness. */
 export function importsOfTests(tree: Tree): Problem[] {
   const isTest = (path: string) => path.startsWith("tests/");
   return [...graphOf(tree)].filter(([path]) => !isTest(path)).flatMap(([path, targets]) =>
-    targets.filter(isTest).map((target) => ({
+    targets.filter((target) => isTest(target) && !target.startsWith(HARNESS)).map((target) => ({
       path,
-      message: `Only tests import ${target}: Move shared code to tools/harness/`,
+      message: `Only tests import ${target}: Move shared code to ${HARNESS}`,
     }))
   );
 }

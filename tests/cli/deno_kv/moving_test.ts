@@ -15,8 +15,8 @@ import { RaftKV } from "@raftkv/embed";
 import { openFileSource } from "../../../cli/commands/deno_kv/file_source.ts";
 import { FakeSurroundings, type Given } from "../fake_surroundings.ts";
 import { task } from "../../process/raftkv.ts";
-import { until } from "../../../tools/harness/until.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { until } from "../../support/harness/until.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { contentOf, fillWithSamples, SAMPLE_COUNT } from "../../client/denokv/samples.ts";
 
 const DAY_MS = 86_400_000;

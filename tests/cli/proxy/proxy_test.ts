@@ -7,11 +7,11 @@ import { type FailureCode, FAILURES } from "@raftkv/core/api";
 import { RaftKV } from "@raftkv/embed";
 import { ClientPool, CLIENTS_KEPT } from "../../../cli/commands/proxy/client_pool.ts";
 import { failureResponse, Forwarder } from "../../../cli/commands/proxy/forwarder.ts";
-import { Site } from "../../../tools/harness/site.ts";
+import { Site } from "../../support/harness/site.ts";
 import { FakeSurroundings, raftkv } from "../fake_surroundings.ts";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { until } from "../../../tools/harness/until.ts";
-import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { until } from "../../support/harness/until.ts";
+import { openRemote } from "../../support/harness/open_deno_kv.ts";
 
 const WRITE = "/deno/default/atomic_write";
 

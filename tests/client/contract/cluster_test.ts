@@ -1,8 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { BrowserPage } from "../../process/browser_page.ts";
-import { Cluster } from "../../../tools/harness/cluster.ts";
-import { runOrThrow } from "../../../tools/harness/run.ts";
-import type { ServedNode } from "../../../tools/harness/served_node.ts";
+import { Cluster } from "../../support/harness/cluster.ts";
+import { runOrThrow } from "../../../tools/run.ts";
+import type { ServedNode } from "../../support/harness/served_node.ts";
 import { bundle } from "./bundle.ts";
 import { CASES } from "./cases.ts";
 import { runEverywhere, type RunOptions } from "./everywhere.ts";

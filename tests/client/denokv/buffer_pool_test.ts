@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { decodeValue, type Encoded, encodeValue } from "../../../client/denokv/value_codec.ts";
-import { Site } from "../../../tools/harness/site.ts";
+import { Site } from "../../support/harness/site.ts";
 
 const { buffer: POOL } = new TextEncoder().encode("password--shown-password");
 const VIEW = new Uint8Array(POOL, 8, 8);

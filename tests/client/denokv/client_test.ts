@@ -6,11 +6,11 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import fc from "fast-check";
 import { decodeKey, encodeKey } from "@raftkv/denokv/key";
 import { KvError, KvU64, openKv, RaftKV } from "../../../mod.ts";
-import { Site } from "../../../tools/harness/site.ts";
-import { until } from "../../../tools/harness/until.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { Site } from "../../support/harness/site.ts";
+import { until } from "../../support/harness/until.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { compareDatabases, KEY_PART } from "../../server/kv_connect/differential.ts";
-import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+import { openRemote } from "../../support/harness/open_deno_kv.ts";
 import { contentOf, fillWithSamples } from "./samples.ts";
 
 const PATIENT = { timeoutMs: 60_000 };

@@ -7,9 +7,9 @@ import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/
 import { ENCODING } from "@raftkv/core/kv-connect";
 import { decodeValue } from "../../../client/denokv/value_codec.ts";
 import { RaftKV } from "@raftkv/embed";
-import { CHECKOUT } from "../../../tools/harness/checkout.ts";
-import { Program } from "../../../tools/harness/program.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { CHECKOUT } from "../../support/harness/checkout.ts";
+import { Program } from "../../support/harness/program.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { slow } from "../../support/needs.ts";
 
 const PATIENT = { timeoutMs: 60_000 };

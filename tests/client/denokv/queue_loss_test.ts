@@ -9,7 +9,7 @@ import {
   openKv,
 } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { optionsOf, refusal } from "../intercepted_client.ts";
 import { VirtualTime } from "../virtual_time.ts";
 

@@ -3,8 +3,8 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { type DenoKv, KvError, openKv, type OpenKvOptions } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { until } from "../../support/harness/until.ts";
 import { VirtualTime } from "../virtual_time.ts";
 
 const PATIENT = { timeoutMs: 60_000 };

@@ -2,9 +2,9 @@
 
 import { assertEquals } from "@std/assert";
 import { RaftKV } from "@raftkv/embed";
-import { Program } from "../../../tools/harness/program.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
-import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+import { Program } from "../../support/harness/program.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { openRemote } from "../../support/harness/open_deno_kv.ts";
 import { contentOf, fillWithSamples } from "./samples.ts";
 import { needs } from "../../support/needs.ts";
 

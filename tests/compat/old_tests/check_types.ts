@@ -2,7 +2,7 @@
 // `EXPECTED_ERRORS`, a JSON array of `PATH:LINE:COLUMN`.
 
 import { pathToFileURL } from "node:url";
-import { run } from "../../../tools/harness/run.ts";
+import { run } from "../../../tools/run.ts";
 
 const listed = new Set<string>(JSON.parse(Deno.env.get("EXPECTED_ERRORS")!));
 const { code, stderr } = await run(Deno.execPath(), ["check", "--quiet", ...Deno.args]);

@@ -2,9 +2,9 @@
 
 import { assertEquals, assertNotEquals, assertStringIncludes } from "@std/assert";
 import type { Job } from "../../../tools/gate/jobs.ts";
-import { CHECKOUT } from "../../../tools/harness/checkout.ts";
-import { run, runOrThrow } from "../../../tools/harness/run.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { CHECKOUT } from "../../support/harness/checkout.ts";
+import { run, runOrThrow } from "../../../tools/run.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { needs } from "../../support/needs.ts";
 import { historyOf } from "../release.ts";
 import { oldTestJobs } from "./jobs.ts";

@@ -2,10 +2,10 @@
 // types: this file declares the part of its API that the comparison uses.
 
 import { posix } from "node:path";
-import { runOrThrow } from "../../../tools/harness/run.ts";
+import { runOrThrow } from "../../../tools/run.ts";
 import { exportsOf } from "../../../tools/tidy/packages.ts";
 import type { Tree } from "../../../tools/tidy/tree.ts";
-import { requireLargePackage } from "../../../tools/harness/large_package.ts";
+import { requireLargePackage } from "../../support/harness/large_package.ts";
 
 export interface Declaration {
   readonly typeParameters?: readonly Declaration[];

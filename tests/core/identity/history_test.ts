@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { type CommittedPoint, compareHistories } from "../../../core/identity/history.ts";
-import { type Pair, position } from "../../../tools/harness/raft_messages.ts";
+import { type Pair, position } from "../../support/harness/raft_messages.ts";
 
 type Start = readonly [index: number, term: number, timeMs?: number];
 

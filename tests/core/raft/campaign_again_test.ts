@@ -1,13 +1,13 @@
 import { assertEquals, assertLess, assertLessOrEqual } from "@std/assert";
 import type { NodeId } from "@raftkv/core/raft";
-import { RaftHarness } from "../../../tools/harness/raft_harness.ts";
+import { RaftHarness } from "../../support/harness/raft_harness.ts";
 import {
   heartbeat,
   preVote,
   preVoteRequest,
   vote,
   voteRequest,
-} from "../../../tools/harness/raft_messages.ts";
+} from "../../support/harness/raft_messages.ts";
 
 /** A node in term 3 with a log of three entries, the last one of term 2. */
 function voter(): RaftHarness {

@@ -3,8 +3,8 @@
 import { assertEquals } from "@std/assert";
 import { decodeConfiguration, encodeConfiguration } from "@raftkv/core/codec";
 import type { LogIndex, NodeId, SnapshotMeta } from "@raftkv/core/raft";
-import { type HarnessOptions, RaftHarness } from "../../../tools/harness/raft_harness.ts";
-import { accepted, chunk, members, snapshot } from "../../../tools/harness/raft_messages.ts";
+import { type HarnessOptions, RaftHarness } from "../../support/harness/raft_harness.ts";
+import { accepted, chunk, members, snapshot } from "../../support/harness/raft_messages.ts";
 
 const INDEXED: SnapshotMeta = {
   ...snapshot([8, 1]),

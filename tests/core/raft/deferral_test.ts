@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { DEFERRING_FLOW_CONTROL, type NodeId } from "@raftkv/core/raft";
-import { RaftHarness } from "../../../tools/harness/raft_harness.ts";
-import { accepted, heartbeatAnswer } from "../../../tools/harness/raft_messages.ts";
+import { RaftHarness } from "../../support/harness/raft_harness.ts";
+import { accepted, heartbeatAnswer } from "../../support/harness/raft_messages.ts";
 
 const DEFERRAL_MS = DEFERRING_FLOW_CONTROL.deferralMsMax!;
 

@@ -3,7 +3,7 @@ import { InvariantViolation } from "@raftkv/core";
 import type { BatchId, HardState, LogIndex, NodeId, Term } from "@raftkv/core/raft";
 import { Durability } from "../../../core/raft/durability.ts";
 import { RaftLog } from "../../../core/raft/log.ts";
-import { entries, position } from "../../../tools/harness/raft_messages.ts";
+import { entries, position } from "../../support/harness/raft_messages.ts";
 
 const at = (index: number) => index as LogIndex;
 const state = (term: number, votedFor: string | null = null): HardState => ({

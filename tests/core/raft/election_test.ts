@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { RaftHarness } from "../../../tools/harness/raft_harness.ts";
+import { RaftHarness } from "../../support/harness/raft_harness.ts";
 import {
   accepted,
   append,
@@ -14,7 +14,7 @@ import {
   timeoutNow,
   vote,
   voteRequest,
-} from "../../../tools/harness/raft_messages.ts";
+} from "../../support/harness/raft_messages.ts";
 import type { NodeId, RaftMessage, Term } from "@raftkv/core/raft";
 
 /** A node in term 3 with a log of three entries, the last one of term 2. */

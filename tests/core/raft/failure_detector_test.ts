@@ -1,7 +1,7 @@
 import { assertEquals, assertGreaterOrEqual } from "@std/assert";
 import { ADAPTIVE_TIMING, DEFAULT_TIMING, type RaftTiming } from "@raftkv/core/raft";
-import { RaftHarness } from "../../../tools/harness/raft_harness.ts";
-import { heartbeat, preVote, preVoteRequest } from "../../../tools/harness/raft_messages.ts";
+import { RaftHarness } from "../../support/harness/raft_harness.ts";
+import { heartbeat, preVote, preVoteRequest } from "../../support/harness/raft_messages.ts";
 
 const regular = (count: number): number[] => Array(count).fill(100);
 

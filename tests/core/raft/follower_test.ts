@@ -1,8 +1,8 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";
 import { CommitForgottenError, LogSetBackError } from "@raftkv/core/raft";
-import { RaftHarness } from "../../../tools/harness/raft_harness.ts";
-import { append, heartbeat, type Pair } from "../../../tools/harness/raft_messages.ts";
+import { RaftHarness } from "../../support/harness/raft_harness.ts";
+import { append, heartbeat, type Pair } from "../../support/harness/raft_messages.ts";
 
 /** A follower in term 3 with this log. */
 function follower(log: readonly number[]): RaftHarness {

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import type { NodeId } from "@raftkv/core/raft";
-import { type HarnessOptions, RaftHarness } from "../../../tools/harness/raft_harness.ts";
+import { type HarnessOptions, RaftHarness } from "../../support/harness/raft_harness.ts";
 import {
   accepted,
   heartbeat,
@@ -9,7 +9,7 @@ import {
   preVoteRequest,
   timeoutNow,
   voteRequest,
-} from "../../../tools/harness/raft_messages.ts";
+} from "../../support/harness/raft_messages.ts";
 
 const n2 = "n2" as NodeId;
 /** Leases of 900 ms: an election timeout of 1,000 without what clocks may run apart in it. */

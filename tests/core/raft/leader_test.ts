@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { NodeId } from "@raftkv/core/raft";
-import { type HarnessOptions, RaftHarness } from "../../../tools/harness/raft_harness.ts";
+import { type HarnessOptions, RaftHarness } from "../../support/harness/raft_harness.ts";
 import {
   accepted,
   append,
@@ -9,7 +9,7 @@ import {
   heartbeatAnswer,
   rejected,
   snapshot,
-} from "../../../tools/harness/raft_messages.ts";
+} from "../../support/harness/raft_messages.ts";
 
 const payload = new Uint8Array(8);
 

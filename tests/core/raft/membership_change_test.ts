@@ -8,7 +8,7 @@ import {
   type MembershipChange,
   type NodeId,
 } from "@raftkv/core/raft";
-import { RaftHarness } from "../../../tools/harness/raft_harness.ts";
+import { RaftHarness } from "../../support/harness/raft_harness.ts";
 import {
   accepted,
   append,
@@ -20,7 +20,7 @@ import {
   rejected,
   snapshot,
   vote,
-} from "../../../tools/harness/raft_messages.ts";
+} from "../../support/harness/raft_messages.ts";
 
 const id = (name: string) => name as NodeId;
 const newcomer = (name: string) => ({

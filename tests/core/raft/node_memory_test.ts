@@ -2,7 +2,7 @@
 // make them take two states for one, and the search of all states would pass over what follows.
 
 import { assertEquals } from "@std/assert";
-import { RaftHarness } from "../../../tools/harness/raft_harness.ts";
+import { RaftHarness } from "../../support/harness/raft_harness.ts";
 
 const FOLDER = new URL("../../../core/raft/", import.meta.url);
 

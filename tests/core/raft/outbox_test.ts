@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import type { BatchId, LogIndex, NodeId, RaftMessage, Term } from "@raftkv/core/raft";
 import { OutboxBuilder } from "../../../core/raft/outbox.ts";
-import { RaftHarness } from "../../../tools/harness/raft_harness.ts";
+import { RaftHarness } from "../../support/harness/raft_harness.ts";
 import {
   accepted,
   append,
@@ -17,7 +17,7 @@ import {
   timeoutNow,
   vote,
   voteRequest,
-} from "../../../tools/harness/raft_messages.ts";
+} from "../../support/harness/raft_messages.ts";
 
 const batch = { ticket: 1 as BatchId, hardState: null, entries: [], repairs: [] };
 

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { DEFAULT_FLOW_CONTROL, type LogIndex, type NodeId } from "@raftkv/core/raft";
 import { Progress } from "../../../core/raft/progress.ts";
-import { snapshot } from "../../../tools/harness/raft_messages.ts";
+import { snapshot } from "../../support/harness/raft_messages.ts";
 
 const at = (index: number) => index as LogIndex;
 

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { type Entry, isCorrupt, type StoredEntry } from "@raftkv/core/raft";
-import { RaftHarness } from "../../../tools/harness/raft_harness.ts";
+import { RaftHarness } from "../../support/harness/raft_harness.ts";
 import {
   append,
   configurationEntry,
@@ -12,7 +12,7 @@ import {
   snapshot,
   timeoutNow,
   voteRequest,
-} from "../../../tools/harness/raft_messages.ts";
+} from "../../support/harness/raft_messages.ts";
 
 /** Entries of which some are lost to damage. */
 function withLost(held: readonly Entry[], lost: readonly number[]): StoredEntry[] {

@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { ADAPTIVE_TIMING, type NodeId } from "@raftkv/core/raft";
-import { RaftHarness } from "../../../tools/harness/raft_harness.ts";
+import { RaftHarness } from "../../support/harness/raft_harness.ts";
 import {
   accepted,
   chunkAnswer,
@@ -10,7 +10,7 @@ import {
   preVoteRequest,
   rejected,
   snapshot,
-} from "../../../tools/harness/raft_messages.ts";
+} from "../../support/harness/raft_messages.ts";
 
 /** Lets a message take ten seconds, and returns right after its last part. */
 function trickle(harness: RaftHarness, peer: string, direction: "inbound" | "outbound") {

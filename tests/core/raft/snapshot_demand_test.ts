@@ -3,7 +3,7 @@
 
 import { assertEquals } from "@std/assert";
 import { DEFAULT_TIMING, type LogIndex } from "@raftkv/core/raft";
-import { RaftHarness } from "../../../tools/harness/raft_harness.ts";
+import { RaftHarness } from "../../support/harness/raft_harness.ts";
 import {
   accepted,
   append,
@@ -12,7 +12,7 @@ import {
   heartbeatAnswer,
   rejected,
   snapshot,
-} from "../../../tools/harness/raft_messages.ts";
+} from "../../support/harness/raft_messages.ts";
 
 /** Whether a snapshot at `index` would help anyone. */
 function isNeeded({ node }: RaftHarness, index: number): boolean {

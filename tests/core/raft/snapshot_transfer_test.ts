@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { LogIndex, NodeId } from "@raftkv/core/raft";
-import { RaftHarness } from "../../../tools/harness/raft_harness.ts";
+import { RaftHarness } from "../../support/harness/raft_harness.ts";
 import {
   accepted,
   append,
@@ -12,7 +12,7 @@ import {
   rejected,
   snapshot,
   voteRequest,
-} from "../../../tools/harness/raft_messages.ts";
+} from "../../support/harness/raft_messages.ts";
 
 const n2 = "n2" as NodeId;
 

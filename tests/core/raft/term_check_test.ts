@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { RaftMessage } from "@raftkv/core/raft";
-import { RaftHarness } from "../../../tools/harness/raft_harness.ts";
+import { RaftHarness } from "../../support/harness/raft_harness.ts";
 import {
   accepted,
   append,
@@ -12,7 +12,7 @@ import {
   rejected,
   snapshot,
   vote,
-} from "../../../tools/harness/raft_messages.ts";
+} from "../../support/harness/raft_messages.ts";
 
 const LATER = 9;
 

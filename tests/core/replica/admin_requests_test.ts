@@ -17,7 +17,7 @@ import {
   heartbeat,
   members,
   snapshot,
-} from "../../../tools/harness/raft_messages.ts";
+} from "../../support/harness/raft_messages.ts";
 import { ReplicaHarness } from "../../support/replica_harness.ts";
 
 const n2 = "n2" as NodeId;

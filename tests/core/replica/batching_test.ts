@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import type { AppendRequest } from "@raftkv/core/raft";
-import { accepted } from "../../../tools/harness/raft_messages.ts";
+import { accepted } from "../../support/harness/raft_messages.ts";
 import { ReplicaHarness } from "../../support/replica_harness.ts";
 
 /** A leader whose disk is at work on a first command. */

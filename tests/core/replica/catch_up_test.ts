@@ -2,7 +2,7 @@
 
 import { assert, assertEquals } from "@std/assert";
 import type { LogIndex, StoredEntry } from "@raftkv/core/raft";
-import { append, entries, position } from "../../../tools/harness/raft_messages.ts";
+import { append, entries, position } from "../../support/harness/raft_messages.ts";
 import { ReplicaHarness } from "../../support/replica_harness.ts";
 
 const LOG = [3, 3, 3, 3, 3];

@@ -10,7 +10,7 @@ import {
   withCaller,
 } from "@raftkv/core/kv";
 import { line } from "../../support/journal_machine.ts";
-import { append } from "../../../tools/harness/raft_messages.ts";
+import { append } from "../../support/harness/raft_messages.ts";
 import { ReplicaHarness } from "../../support/replica_harness.ts";
 
 /** A leader of three. The first letter of a command is its request key, and a replay is negative. */

@@ -4,7 +4,7 @@ import { assertEquals } from "@std/assert";
 import type { Entry, LogIndex, NodeId } from "@raftkv/core/raft";
 import { Cluster } from "@raftkv/sim";
 import { JournalMachine, line } from "../../support/journal_machine.ts";
-import { append, heartbeat, snapshot } from "../../../tools/harness/raft_messages.ts";
+import { append, heartbeat, snapshot } from "../../support/harness/raft_messages.ts";
 import { ReplicaHarness } from "../../support/replica_harness.ts";
 
 /** A machine that hears one word wrong. */

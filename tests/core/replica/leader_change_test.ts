@@ -13,7 +13,7 @@ import type {
   ProposalId,
   Term,
 } from "@raftkv/core/raft";
-import { append, heartbeat, members, snapshot } from "../../../tools/harness/raft_messages.ts";
+import { append, heartbeat, members, snapshot } from "../../support/harness/raft_messages.ts";
 import { line } from "../../support/journal_machine.ts";
 import { ReplicaHarness } from "../../support/replica_harness.ts";
 

@@ -3,7 +3,7 @@ import { DEFAULT_TIMING, type NodeId, type ReportRequest } from "@raftkv/core/ra
 import { pcg32 } from "../../../core/random.ts";
 import { MemberReports } from "../../../core/replica/member_reports.ts";
 import { ReplicaOutput } from "../../../core/replica/output.ts";
-import { members } from "../../../tools/harness/raft_messages.ts";
+import { members } from "../../support/harness/raft_messages.ts";
 
 const [n1, n2, n3] = ["n1", "n2", "n3"] as [NodeId, NodeId, NodeId];
 const configuration = members(3);

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import type { ForwardResult, LogIndex, NodeId, Term } from "@raftkv/core/raft";
 import { line } from "../../support/journal_machine.ts";
-import { append, heartbeat, snapshot } from "../../../tools/harness/raft_messages.ts";
+import { append, heartbeat, snapshot } from "../../support/harness/raft_messages.ts";
 import { ReplicaHarness } from "../../support/replica_harness.ts";
 
 const n2 = "n2" as NodeId;

@@ -3,7 +3,7 @@ import type { LogIndex, NodeId, ReadProof } from "@raftkv/core/raft";
 import { pcg32 } from "@raftkv/core";
 import { ReplicaOutput } from "../../../core/replica/output.ts";
 import { ReadIndexRequests } from "../../../core/replica/read_index_requests.ts";
-import { append, heartbeat, heartbeatAnswer } from "../../../tools/harness/raft_messages.ts";
+import { append, heartbeat, heartbeatAnswer } from "../../support/harness/raft_messages.ts";
 import { ReplicaHarness } from "../../support/replica_harness.ts";
 
 const n2 = "n2" as NodeId;

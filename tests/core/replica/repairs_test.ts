@@ -9,7 +9,7 @@ import type {
   Term,
 } from "@raftkv/core/raft";
 import { ReplicaHarness } from "../../support/replica_harness.ts";
-import { append, entries, position, snapshot } from "../../../tools/harness/raft_messages.ts";
+import { append, entries, position, snapshot } from "../../support/harness/raft_messages.ts";
 
 const n2 = "n2" as NodeId;
 const n3 = "n3" as NodeId;

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import type { Input } from "@raftkv/core/replica";
 import { ReplicaHarness } from "../../support/replica_harness.ts";
-import { snapshot } from "../../../tools/harness/raft_messages.ts";
+import { snapshot } from "../../support/harness/raft_messages.ts";
 
 /** A replica that leads, alone, with nothing due. */
 function alone(): ReplicaHarness {

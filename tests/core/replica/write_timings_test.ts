@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import type { LogIndex, NodeId, Term } from "@raftkv/core/raft";
 import { line } from "../../support/journal_machine.ts";
-import { accepted } from "../../../tools/harness/raft_messages.ts";
+import { accepted } from "../../support/harness/raft_messages.ts";
 import { ReplicaHarness } from "../../support/replica_harness.ts";
 
 const n2 = "n2" as NodeId;

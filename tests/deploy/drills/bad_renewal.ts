@@ -1,7 +1,7 @@
 // The drill of docs/security.md for the renewal of a certificate.
 
 import { assertEquals } from "@std/assert";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { HOSTS, logOf, operate } from "../hosts.ts";
 import type { ManualCluster } from "./manual_cluster.ts";
 

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { put } from "@raftkv/client";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { operate } from "../hosts.ts";
 import type { ManualCluster } from "./manual_cluster.ts";
 

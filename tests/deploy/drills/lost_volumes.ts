@@ -7,7 +7,7 @@ import {
   assertNotEquals,
   assertStringIncludes,
 } from "@std/assert";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { ask } from "../ask.ts";
 import { HOSTS, logOf, operate } from "../hosts.ts";
 import type { ManualCluster } from "./manual_cluster.ts";

@@ -2,8 +2,8 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { type Client, connect, KvError } from "@raftkv/client";
-import { readBlocks } from "../../../tools/harness/checkout.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { readBlocks } from "../../support/harness/checkout.ts";
+import { until } from "../../support/harness/until.ts";
 import { HOSTS, operate } from "../hosts.ts";
 
 /** The writes of a load. */

@@ -4,9 +4,9 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { assert } from "@std/assert";
 import { parseReport } from "../../../cli/commands/cluster/node_report.ts";
-import { Network, type Place, routeOf } from "../../../tools/harness/network.ts";
-import type { ServedNode } from "../../../tools/harness/served_node.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Network, type Place, routeOf } from "../../support/harness/network.ts";
+import type { ServedNode } from "../../support/harness/served_node.ts";
+import { until } from "../../support/harness/until.ts";
 import type { Journal } from "../journal.ts";
 import { ElectionChecker } from "../checkers/election_checker.ts";
 import { isAlarming } from "../checkers/log_checker.ts";

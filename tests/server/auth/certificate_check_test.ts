@@ -5,7 +5,7 @@ import { ConfigError, loadNodeConfig, type NodeEvent } from "@raftkv/server";
 import { createAuthority, issue, type KeyPair } from "../../../cli/commands/certs/x509.ts";
 import { Credentials } from "../../../server/auth/credentials.ts";
 import { CertificateChain } from "../../../server/config/certificate_check.ts";
-import { Site } from "../../../tools/harness/site.ts";
+import { Site } from "../../support/harness/site.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { ask } from "../../deploy/ask.ts";
 import { shell } from "../../deploy/namespaces.ts";

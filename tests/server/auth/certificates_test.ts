@@ -3,8 +3,8 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { certificateCredential, commonNameOf } from "@raftkv/core/kv";
 import { issue } from "../../../cli/commands/certs/x509.ts";
-import { GrpcClient } from "../../../tools/harness/grpc_client.ts";
-import { outcomeOf, Site } from "../../../tools/harness/site.ts";
+import { GrpcClient } from "../../support/harness/grpc_client.ts";
+import { outcomeOf, Site } from "../../support/harness/site.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 
 const statusOf = (call: Promise<unknown>) => call.then(() => "ok", ({ message }) => message);

@@ -4,11 +4,11 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { KvError } from "@raftkv/client";
 import { JoinRefusedError } from "@raftkv/server";
 import { FIRST_RELEASE, historyOf, withRelease } from "../../compat/release.ts";
-import { Cluster } from "../../../tools/harness/cluster.ts";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { MAIN, type ServedNode } from "../../../tools/harness/served_node.ts";
-import { until } from "../../../tools/harness/until.ts";
-import { outcomeOf, Site } from "../../../tools/harness/site.ts";
+import { Cluster } from "../../support/harness/cluster.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { MAIN, type ServedNode } from "../../support/harness/served_node.ts";
+import { until } from "../../support/harness/until.ts";
+import { outcomeOf, Site } from "../../support/harness/site.ts";
 import { needs } from "../../support/needs.ts";
 
 function membersOn({ numbers }: Ports) {

@@ -5,8 +5,8 @@ import type { Key } from "@raftkv/core/kv";
 import { spendBudget } from "../../support/spent_budget.ts";
 import { AuditLog } from "../../../server/auth/audit_log.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
-import { Site } from "../../../tools/harness/site.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { Site } from "../../support/harness/site.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
 /** A prompt with variables. */

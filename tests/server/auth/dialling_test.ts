@@ -3,8 +3,8 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { EtcdClient } from "@raftkv/server/etcd-client";
 import { dialWs } from "@raftkv/transport";
-import { Program } from "../../../tools/harness/program.ts";
-import { Site } from "../../../tools/harness/site.ts";
+import { Program } from "../../support/harness/program.ts";
+import { Site } from "../../support/harness/site.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { needs } from "../../support/needs.ts";
 import { OpenSsl } from "./matrix/openssl.ts";

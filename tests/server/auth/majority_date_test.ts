@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import type { NodeId } from "@raftkv/core/raft";
 import { majorityDateMs } from "../../../server/auth/majority_date.ts";
-import { members } from "../../../tools/harness/raft_messages.ts";
+import { members } from "../../support/harness/raft_messages.ts";
 import { hostWithClock } from "../../support/host.ts";
 
 /** The date of n1, whose peers reported their clocks 500 ms ago, when its own showed 50,000. */

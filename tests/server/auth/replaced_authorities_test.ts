@@ -10,10 +10,10 @@ import { systemHost } from "../../../server/host/system_host.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { PeerSockets } from "../../../server/node/peer_sockets.ts";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { ok } from "../../../tools/harness/raw_http.ts";
-import { Site } from "../../../tools/harness/site.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { ok } from "../../support/harness/raw_http.ts";
+import { Site } from "../../support/harness/site.ts";
+import { until } from "../../support/harness/until.ts";
 import { slow } from "../../support/needs.ts";
 
 /** A port with the certificate of the first site, which trusts all. Its WebSockets echo. */

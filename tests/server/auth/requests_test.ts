@@ -6,8 +6,8 @@ import { hashOf } from "../../../server/auth/tokens.ts";
 import { type Route, ROUTES } from "../../../server/operations/routes.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
-import { until } from "../../../tools/harness/until.ts";
-import { outcomeOf, Site } from "../../../tools/harness/site.ts";
+import { until } from "../../support/harness/until.ts";
+import { outcomeOf, Site } from "../../support/harness/site.ts";
 import { needs } from "../../support/needs.ts";
 import { sampleRequest } from "../sample_requests.ts";
 

@@ -1,8 +1,8 @@
 // Clients that resume their TLS sessions, as most do.
 
 import { assertEquals } from "@std/assert";
-import { Site } from "../../../tools/harness/site.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Site } from "../../support/harness/site.ts";
+import { until } from "../../support/harness/until.ts";
 import { shell } from "../../deploy/namespaces.ts";
 import { needs } from "../../support/needs.ts";
 

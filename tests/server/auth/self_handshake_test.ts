@@ -1,8 +1,8 @@
 // A node tries its certificates in a handshake with itself.
 
 import { assertEquals, assertMatch } from "@std/assert";
-import { Site } from "../../../tools/harness/site.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Site } from "../../support/harness/site.ts";
+import { until } from "../../support/harness/until.ts";
 import { ask } from "../../deploy/ask.ts";
 import { shell } from "../../deploy/namespaces.ts";
 import { needs } from "../../support/needs.ts";

@@ -9,10 +9,10 @@ import { issue } from "../../../cli/commands/certs/x509.ts";
 import { Credentials } from "../../../server/auth/credentials.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
-import { Program } from "../../../tools/harness/program.ts";
-import { until } from "../../../tools/harness/until.ts";
-import { ok, rawConnect, readAnswer } from "../../../tools/harness/raw_http.ts";
-import { Site } from "../../../tools/harness/site.ts";
+import { Program } from "../../support/harness/program.ts";
+import { until } from "../../support/harness/until.ts";
+import { ok, rawConnect, readAnswer } from "../../support/harness/raw_http.ts";
+import { Site } from "../../support/harness/site.ts";
 import { needs } from "../../support/needs.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 

@@ -12,7 +12,7 @@ import { ScheduledBackups } from "../../../server/backups/schedule.ts";
 import type { Disk } from "../../../server/host/host.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import type { StoreView } from "../../../server/service/kv_service.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { Log } from "../../core/kv/apply.ts";
 import { ManualClock } from "../../support/host.ts";
 

@@ -7,9 +7,9 @@ import { listScheduled } from "@raftkv/server/backup-files";
 import { cpSync } from "node:fs";
 import type { ScheduledBackups } from "../../../server/backups/schedule.ts";
 import type { StoreView } from "../../../server/service/kv_service.ts";
-import { position } from "../../../tools/harness/raft_messages.ts";
-import { Site } from "../../../tools/harness/site.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { position } from "../../support/harness/raft_messages.ts";
+import { Site } from "../../support/harness/site.ts";
+import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { BackupSite, FIRST, SECOND, Store } from "./backup_site.ts";
 

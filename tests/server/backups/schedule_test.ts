@@ -7,9 +7,9 @@ import { KvStateMachine } from "@raftkv/core/kv";
 import { loadNodeConfig, startNode } from "@raftkv/server";
 import { listScheduled } from "@raftkv/server/backup-files";
 import { readBackup } from "@raftkv/storage/backup";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { until } from "../../support/harness/until.ts";
 import { BackupSite, HOUR_MS, MINUTE_MS } from "./backup_site.ts";
 
 Deno.test("a node writes one backup that loads in each interval, and keeps the last ones", async () => {

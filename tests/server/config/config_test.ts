@@ -7,7 +7,7 @@ import {
   variableOf,
 } from "../../../server/config/config_sources.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
 interface Given {
   readonly flags?: ConfigSources["flags"];

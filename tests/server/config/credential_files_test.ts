@@ -1,6 +1,6 @@
 import { assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
 import { readServerCertificates, type TlsFiles } from "@raftkv/server/credentials";
-import { Site } from "../../../tools/harness/site.ts";
+import { Site } from "../../support/harness/site.ts";
 
 function filesOf(site: Site): TlsFiles {
   const file = (name: string) => ({ path: site.path(name), source: name });

@@ -4,7 +4,7 @@ import { DecodeError } from "@raftkv/core/codec";
 import { verifiedSlices } from "@raftkv/core/replica";
 import { Cluster } from "@raftkv/sim";
 import { CommandRefused, defineStateMachine, RaftKV } from "@raftkv/embed";
-import { Ports } from "../../../tools/harness/ports.ts";
+import { Ports } from "../../support/harness/ports.ts";
 
 interface Accounts {
   readonly balances: Readonly<Record<string, number>>;

@@ -3,7 +3,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { KvError } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
 Deno.test("requests and watches fail with the cause once the directory is deleted", async () => {
   using temporary = new TemporaryDirectory();

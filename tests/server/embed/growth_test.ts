@@ -2,9 +2,9 @@
 
 import { assertEquals } from "@std/assert";
 import { type OpenOptions, RaftKV } from "@raftkv/embed";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { until } from "../../support/harness/until.ts";
 
 const GUIDE = Deno.readTextFileSync(new URL("../../../docs/guides/embedding.md", import.meta.url));
 

@@ -3,9 +3,9 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { JoinRefusedError, type NodeEvent } from "@raftkv/server";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { until } from "../../support/harness/until.ts";
 import { slow } from "../../support/needs.ts";
 
 const counter = defineStateMachine({

@@ -6,7 +6,7 @@ import { defineStateMachine, type OpenOptions, RaftKV } from "@raftkv/embed";
 import { ConfigError, loadNodeConfig } from "@raftkv/server";
 import { optionOf, SETTINGS } from "../../../server/embed/option_names.ts";
 import { readOptions } from "../../../server/embed/read_options.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
 const TOKEN = "a-token-with-all-rights";
 const SECRET = "a secret of the members";

@@ -2,8 +2,8 @@
 
 import { fileURLToPath } from "node:url";
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { run } from "../../../tools/harness/run.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { run } from "../../../tools/run.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { slow } from "../../support/needs.ts";
 
 const ROOT = new URL("../../../", import.meta.url);

@@ -2,8 +2,8 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { type EmbeddedKv, RaftKV } from "@raftkv/embed";
 import { ConfigError, DirectoryInUseError } from "@raftkv/server";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
 Deno.test("what was written is there when the directory is opened again", async () => {
   const directory = await Deno.makeTempDir();

@@ -7,7 +7,7 @@ import { RaftKV } from "@raftkv/embed";
 import { ConfigError } from "@raftkv/server";
 import { Wording } from "../../../server/embed/wording.ts";
 import { explainFence } from "../../../server/membership/not_a_member_error.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
 Deno.test("advice to a node without a place names options, and keeps the command that recovers", () => {
   const self = { id: "n1" as NodeId, url: "http://a.test:1" };

@@ -1,8 +1,8 @@
 // Reads, locks and elections of etcd's API at a follower that is cut off from two other nodes.
 
 import { assertEquals, assertRejects } from "@std/assert";
-import { GrpcClient } from "../../../tools/harness/grpc_client.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { GrpcClient } from "../../support/harness/grpc_client.ts";
+import { until } from "../../support/harness/until.ts";
 import { LinkedNodes } from "../../support/linked_nodes.ts";
 
 const text = (bytes: Uint8Array | undefined) => new TextDecoder().decode(bytes);

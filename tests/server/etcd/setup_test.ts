@@ -3,8 +3,8 @@
 import { createHash } from "node:crypto";
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { concatBytes } from "@raftkv/core/bytes";
-import { Site } from "../../../tools/harness/site.ts";
-import { Ports } from "../../../tools/harness/ports.ts";
+import { Site } from "../../support/harness/site.ts";
+import { Ports } from "../../support/harness/ports.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { Gateway } from "../../support/etcd/gateway.ts";
 import { GrpcClient } from "../../support/etcd/grpc.ts";

@@ -2,8 +2,8 @@
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { RaftKV } from "@raftkv/embed";
-import { type ClientCall, GrpcClient } from "../../../tools/harness/grpc_client.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { type ClientCall, GrpcClient } from "../../support/harness/grpc_client.ts";
+import { until } from "../../support/harness/until.ts";
 
 const text = (bytes: Uint8Array | undefined) => new TextDecoder().decode(bytes);
 

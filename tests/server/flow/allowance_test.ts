@@ -13,8 +13,8 @@ import {
   HOLD_WAIT_MS_MAX,
   type Reservation,
 } from "../../../server/flow/byte_budget.ts";
-import { until } from "../../../tools/harness/until.ts";
-import { ok } from "../../../tools/harness/raw_http.ts";
+import { until } from "../../support/harness/until.ts";
+import { ok } from "../../support/harness/raw_http.ts";
 import { ManualClock } from "../../support/host.ts";
 import { connect, withNode } from "../ws_client.ts";
 import { systemHost } from "../../../server/host/system_host.ts";

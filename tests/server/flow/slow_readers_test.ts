@@ -11,10 +11,10 @@ import { buffer } from "node:stream/consumers";
 import { ByteBudget } from "../../../server/flow/byte_budget.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { startNodeOn } from "../../../server/node/start_node.ts";
-import { framed, GrpcClient } from "../../../tools/harness/grpc_client.ts";
-import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { framed, GrpcClient } from "../../support/harness/grpc_client.ts";
+import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { until } from "../../support/harness/until.ts";
 import { ManualClock } from "../../support/host.ts";
 import {
   DATA,

@@ -1,5 +1,5 @@
 import { assertEquals, assertLess } from "@std/assert";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import {
   PROPOSED_COST_MAX,
   type QueuedWrite,

@@ -3,7 +3,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { listScheduled } from "../../../server/backup_files.ts";
 import { systemDisk as disk } from "../../../server/host/system_disk.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
 Deno.test("a missing file or directory is null to a node, and an error of the public list", async () => {
   using directory = new TemporaryDirectory();

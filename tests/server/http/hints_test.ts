@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
 import { KvError } from "@raftkv/client";
-import { Site } from "../../../tools/harness/site.ts";
+import { Site } from "../../support/harness/site.ts";
 
 Deno.test("a request that runs out of time learns the unit of a plain number", async () => {
   await using site = new Site();

@@ -4,7 +4,7 @@ import { assert, assertEquals } from "@std/assert";
 import { FAILURES } from "@raftkv/core";
 import type { OpenApiDocument } from "../../../server/openapi/document.ts";
 import { ROUTES } from "../../../server/operations/routes.ts";
-import { read } from "../../../tools/harness/checkout.ts";
+import { read } from "../../support/harness/checkout.ts";
 import { appUnderTest } from "../app_under_test.ts";
 
 const DOCUMENT = read("docs/http.md");

@@ -11,7 +11,7 @@ import { requestId } from "hono/request-id";
 import { secureHeaders } from "hono/secure-headers";
 import { Hono as Hono4 } from "hono-4";
 import { connect, type EmbeddedKv, openKv, RaftKV } from "@raftkv/raftkv";
-import { requireLargePackage } from "../../../tools/harness/large_package.ts";
+import { requireLargePackage } from "../../support/harness/large_package.ts";
 import { listenPlain } from "@raftkv/server/listener";
 import { listenerHandler } from "../../../server/http/adapter.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
@@ -23,8 +23,8 @@ import {
   UNRESERVED_BYTES,
 } from "../../../server/flow/byte_budget.ts";
 import { ManualClock } from "../../support/host.ts";
-import { runOrThrow } from "../../../tools/harness/run.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { runOrThrow } from "../../../tools/run.ts";
+import { until } from "../../support/harness/until.ts";
 
 /** The apps whose `route` mounts the app. */
 const OtherHono5: typeof Hono = requireLargePackage("hono@5.0.0", "dist/index.js").Hono;

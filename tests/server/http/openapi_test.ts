@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { type FailureCode, FAILURES, type OperationName, specOf } from "@raftkv/core/api";
 import serverPackage from "../../../server/deno.json" with { type: "json" };
 import { createApp } from "../../../server/http/app.ts";
-import { callLargePackage } from "../../../tools/harness/large_package.ts";
+import { callLargePackage } from "../../support/harness/large_package.ts";
 import { failuresOf, type OpenApiDocument } from "../../../server/openapi/document.ts";
 import { ROUTES } from "../../../server/operations/routes.ts";
 import { sampleRequest } from "../sample_requests.ts";

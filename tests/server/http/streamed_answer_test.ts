@@ -11,8 +11,8 @@ import { listen as listenWith } from "../../../server/listener/listener.ts";
 import { type Listener, LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { FakeService } from "../fake_service.ts";
 import type { HttpHandler } from "../../../server/listener/message.ts";
-import { ok } from "../../../tools/harness/raw_http.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { ok } from "../../support/harness/raw_http.ts";
+import { until } from "../../support/harness/until.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
 const PIECE_BYTES = 65_536;

@@ -1,7 +1,7 @@
 // Transfers and counters by Deno's own client, with a book of what it was told.
 
 import { assert, assertEquals } from "@std/assert";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 
 const ACCOUNTS = 8;
 

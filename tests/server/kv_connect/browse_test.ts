@@ -3,8 +3,8 @@
 import { assertEquals } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { printKey } from "@raftkv/core/deno-kv";
-import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
-import { Site } from "../../../tools/harness/site.ts";
+import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { Site } from "../../support/harness/site.ts";
 
 Deno.test("a search finds what is shown of a key or value, and the keys below one that it names", async () => {
   await using site = new Site();

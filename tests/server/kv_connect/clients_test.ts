@@ -1,10 +1,10 @@
 // Programs of their own, with Deno's client and with the npm package on Node.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { DENO_KV_PACKAGE, installLargePackage } from "../../../tools/harness/large_package.ts";
-import { Site } from "../../../tools/harness/site.ts";
-import { Program } from "../../../tools/harness/program.ts";
-import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+import { DENO_KV_PACKAGE, installLargePackage } from "../../support/harness/large_package.ts";
+import { Site } from "../../support/harness/site.ts";
+import { Program } from "../../support/harness/program.ts";
+import { openRemote } from "../../support/harness/open_deno_kv.ts";
 import { needs } from "../../support/needs.ts";
 
 const IN_DENO = `

@@ -1,9 +1,9 @@
 // The cluster answers as Deno's local database does.
 
 import { assert } from "@std/assert";
-import { Site } from "../../../tools/harness/site.ts";
+import { Site } from "../../support/harness/site.ts";
 import { compareDatabases } from "./differential.ts";
-import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+import { openRemote } from "../../support/harness/open_deno_kv.ts";
 
 Deno.test("random operations get the answers of Deno's local database", async () => {
   await using site = new Site();

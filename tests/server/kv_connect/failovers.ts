@@ -1,11 +1,11 @@
 // Ends nodes under the writes of Deno's own client, which is connected to one of them.
 
 import { assertEquals } from "@std/assert";
-import { Cluster } from "../../../tools/harness/cluster.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Cluster } from "../../support/harness/cluster.ts";
+import { until } from "../../support/harness/until.ts";
 import { Bank } from "./bank.ts";
-import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
-import { Program } from "../../../tools/harness/program.ts";
+import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { Program } from "../../support/harness/program.ts";
 
 /** Fails if a write counts twice, or if anything but a kill of the client's own node causes an error. */
 export async function failOver({ rounds }: { readonly rounds: number }): Promise<void> {

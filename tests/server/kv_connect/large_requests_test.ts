@@ -20,10 +20,10 @@ import { Database } from "../../../server/kv_connect/database.ts";
 import { v8OfLargeJson } from "../../../server/kv_connect/v8_of_json.ts";
 import { commandOf } from "../../../server/kv_connect/write_command.ts";
 import { FakeService } from "../fake_service.ts";
-import { Site } from "../../../tools/harness/site.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Site } from "../../support/harness/site.ts";
+import { until } from "../../support/harness/until.ts";
 import { spendBudget } from "../../support/spent_budget.ts";
-import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+import { openRemote } from "../../support/harness/open_deno_kv.ts";
 
 function finish<Result>(steps: Steps<Result>): { result: Result; count: number } {
   for (let count = 0;; count++) {

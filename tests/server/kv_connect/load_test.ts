@@ -4,9 +4,9 @@ import { assert, assertEquals } from "@std/assert";
 import { once } from "node:events";
 import { connect } from "node:http2";
 import { SNAPSHOT_READ, WATCH } from "@raftkv/core/kv-connect";
-import { Site } from "../../../tools/harness/site.ts";
+import { Site } from "../../support/harness/site.ts";
 import { spendBudget } from "../../support/spent_budget.ts";
-import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+import { openRemote } from "../../support/harness/open_deno_kv.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
 const LARGE = new Uint8Array(60_000);

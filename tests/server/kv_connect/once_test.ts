@@ -3,10 +3,10 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { LIMITS } from "@raftkv/core";
 import { SessionPool } from "../../../server/kv_connect/session_pool.ts";
-import { Site } from "../../../tools/harness/site.ts";
+import { Site } from "../../support/harness/site.ts";
 import { failOver } from "./failovers.ts";
-import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
-import { startProxy } from "../../../tools/harness/proxy_process.ts";
+import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { startProxy } from "../../support/harness/proxy_process.ts";
 import { ManualClock } from "../../support/host.ts";
 import { slow } from "../../support/needs.ts";
 

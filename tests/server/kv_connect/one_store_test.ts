@@ -2,10 +2,10 @@
 
 import { assert, assertEquals, assertStrictEquals, assertStringIncludes } from "@std/assert";
 import fc from "fast-check";
-import { Site } from "../../../tools/harness/site.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Site } from "../../support/harness/site.ts";
+import { until } from "../../support/harness/until.ts";
 import { KEY_PART } from "./differential.ts";
-import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+import { openRemote } from "../../support/harness/open_deno_kv.ts";
 
 async function open(site: Site) {
   const node = await site.start();

@@ -20,7 +20,7 @@ import {
 import type { RunningNode } from "@raftkv/server";
 import fc from "fast-check";
 import { serialize } from "node:v8";
-import { Site } from "../../../tools/harness/site.ts";
+import { Site } from "../../support/harness/site.ts";
 
 type Call = readonly [path: string, body: Uint8Array | string, headers?: Record<string, string>];
 

@@ -2,8 +2,8 @@
 
 import { connect } from "node:tls";
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { Site } from "../../../tools/harness/site.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Site } from "../../support/harness/site.ts";
+import { until } from "../../support/harness/until.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { needs } from "../../support/needs.ts";
 import { curl } from "./curl.ts";

@@ -1,6 +1,6 @@
 // Requests as a user sends them with curl.
 
-import { Program, type ProgramOptions } from "../../../tools/harness/program.ts";
+import { Program, type ProgramOptions } from "../../support/harness/program.ts";
 
 /** A response as curl prints it. */
 export interface CurlAnswer {

@@ -5,8 +5,8 @@ import type { HttpHandler } from "../../../server/listener/message.ts";
 import { Connections } from "../../../server/listener/connection.ts";
 import { Http1Connection } from "../../../server/listener/http1/connection.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
-import { until } from "../../../tools/harness/until.ts";
-import { ok } from "../../../tools/harness/raw_http.ts";
+import { until } from "../../support/harness/until.ts";
+import { ok } from "../../support/harness/raw_http.ts";
 import type { ByteStream } from "../../../server/host/host.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 

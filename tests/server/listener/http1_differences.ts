@@ -6,7 +6,7 @@ import fc from "fast-check";
 import { fileURLToPath } from "node:url";
 import { targetOf } from "../../../server/listener/request_target.ts";
 import type { Http1Request } from "../../../server/listener/http1/parser.ts";
-import { runOrThrow } from "../../../tools/harness/run.ts";
+import { runOrThrow } from "../../../tools/run.ts";
 import { someMessages } from "./http1_messages.ts";
 import { parsedOf, textOf } from "./http1_parsed.ts";
 

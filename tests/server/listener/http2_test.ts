@@ -6,7 +6,7 @@ import { loadNodeConfig, startNode } from "@raftkv/server";
 import type { HttpRequest } from "../../../server/listener/message.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS, type ListenerOptions } from "../../../server/listener/options.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { curl, type CurlAnswer, startCurl } from "./curl.ts";
 import {
   head,
@@ -15,7 +15,7 @@ import {
   rawExchange,
   readAnswer,
   writeAll,
-} from "../../../tools/harness/raw_http.ts";
+} from "../../support/harness/raw_http.ts";
 import {
   CANCEL,
   DATA,

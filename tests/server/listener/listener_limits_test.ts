@@ -8,7 +8,7 @@ import {
   type ListenerOptions,
 } from "../../../server/listener/options.ts";
 import { failureResponse } from "../../../server/listener/message.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import {
   head,
   ok,
@@ -16,7 +16,7 @@ import {
   rawExchange,
   readAnswer,
   writeAll,
-} from "../../../tools/harness/raw_http.ts";
+} from "../../support/harness/raw_http.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
 function open(

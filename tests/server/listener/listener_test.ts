@@ -9,7 +9,7 @@ import {
   LISTENER_LIMITS,
   type ListenerOptions,
 } from "../../../server/listener/options.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { keyIn } from "../app_under_test.ts";
 import { FakeService } from "../fake_service.ts";
 import {
@@ -19,7 +19,7 @@ import {
   rawExchange,
   readAnswer,
   writeAll,
-} from "../../../tools/harness/raw_http.ts";
+} from "../../support/harness/raw_http.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { PortTakenError } from "../../../server/host/host.ts";
 

@@ -2,7 +2,7 @@ import { assertEquals, assertLess, assertRejects } from "@std/assert";
 import { createSecureContext } from "node:tls";
 import { writeAll } from "../../../server/listener/connection.ts";
 import { type Review, TlsStream } from "../../../server/listener/tls_stream.ts";
-import { Site } from "../../../tools/harness/site.ts";
+import { Site } from "../../support/harness/site.ts";
 import type { ByteStream } from "../../../server/host/host.ts";
 
 /** Connects a client to a stream that reads at most `pieceBytes` of the connection at a time. */

@@ -6,9 +6,9 @@ import { Connections } from "../../../server/listener/connection.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS, type ListenerOptions } from "../../../server/listener/options.ts";
 import { leaseRevoke } from "../../../server/operations/leases.ts";
-import { outcomeOf, Site } from "../../../tools/harness/site.ts";
-import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { outcomeOf, Site } from "../../support/harness/site.ts";
+import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { until } from "../../support/harness/until.ts";
 import {
   head,
   ok,
@@ -16,7 +16,7 @@ import {
   rawExchange,
   readAnswer,
   writeAll,
-} from "../../../tools/harness/raw_http.ts";
+} from "../../support/harness/raw_http.ts";
 import { END_HEADERS, END_STREAM, fieldsOf, frame, HEADERS, PREFACE } from "./raw_http2.ts";
 import { RawSocket } from "../websocket/raw_socket.ts";
 import { systemHost } from "../../../server/host/system_host.ts";

@@ -5,7 +5,7 @@ import { DecodeError } from "@raftkv/core/codec";
 import { verifiedSlices } from "@raftkv/core/replica";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import type { AnyProgramMachine } from "../../../server/machine/program_machine.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { entryOf, Places, SECRET, shellAt } from "./releases.ts";
 
 /** Returns a list of words. `mistakes` replace its functions, without a check of their types. */

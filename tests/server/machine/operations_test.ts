@@ -3,7 +3,7 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { memberTokenOf } from "../../../server/auth/tokens.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { Places, SECRET, shellAt } from "./releases.ts";
 

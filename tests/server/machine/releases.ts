@@ -4,8 +4,8 @@ import { encodeMachineEntry } from "@raftkv/core/internal";
 import type { Entry, LogIndex, Term } from "@raftkv/core/raft";
 import { defineStateMachine, type OpenOptions } from "@raftkv/embed";
 import type { NodeEvent } from "@raftkv/server";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 
 /** Returns an account of 100 whose withdrawals cost a fee from version 2 on. */

@@ -15,8 +15,8 @@ import { encodeMachineEntry } from "@raftkv/core/internal";
 import { defineStateMachine, RaftKV, type StateMachineDefinition } from "@raftkv/embed";
 import { ProgramMachine } from "@raftkv/server/machine/internal";
 import { DirectoryUnusableError } from "@raftkv/server";
-import { run } from "../../../tools/harness/run.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { run } from "../../../tools/run.ts";
+import { until } from "../../support/harness/until.ts";
 import { entryOf, Places, versionEntryOf } from "./releases.ts";
 
 /** Returns a machine that keeps a value for each command, in place, and counts its calls of `apply`. */

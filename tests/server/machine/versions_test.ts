@@ -4,7 +4,7 @@ import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
 import type { LogIndex, Term } from "@raftkv/core/raft";
 import { MachineVersionError, RaftKV } from "@raftkv/embed";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { slow } from "../../support/needs.ts";
 import { accountOf, Places, SECRET } from "./releases.ts";

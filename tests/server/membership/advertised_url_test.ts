@@ -15,8 +15,8 @@ import {
 } from "@raftkv/server";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { AdvertisedUrlUpdater } from "../../../server/membership/advertised_url.ts";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { until } from "../../support/harness/until.ts";
 
 const IDS = ["n1", "n2", "n3"] as const;
 type Id = typeof IDS[number];

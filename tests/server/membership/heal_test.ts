@@ -2,7 +2,7 @@
 
 import { assertEquals, assertMatch, assertNotEquals, assertRejects } from "@std/assert";
 import { type Client, KvError } from "@raftkv/client";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { slow } from "../../support/needs.ts";
 import { Hosts, IDS, RECOVER } from "./hosts.ts";
 

@@ -3,10 +3,10 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import type { Kv } from "@raftkv/client";
 import type { RunningNode } from "@raftkv/server";
-import { Site } from "../../../tools/harness/site.ts";
+import { Site } from "../../support/harness/site.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { until } from "../../support/harness/until.ts";
 
 /** The names of the hosts. */
 export const IDS = ["n1", "n2", "n3"];

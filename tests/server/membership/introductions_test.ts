@@ -19,7 +19,7 @@ import { Replica } from "@raftkv/core/replica";
 import type { ProvenIntroduction } from "@raftkv/transport/internal";
 import { Introductions } from "../../../server/membership/introductions.ts";
 import { PeerConnections } from "../../../server/membership/peer_connections.ts";
-import { position, snapshot } from "../../../tools/harness/raft_messages.ts";
+import { position, snapshot } from "../../support/harness/raft_messages.ts";
 import { ManualClock } from "../../support/host.ts";
 
 const urlOf = (id: string) => `http://${id}.test`;

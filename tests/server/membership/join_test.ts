@@ -3,8 +3,8 @@
 
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { JoinRefusedError, NotAMemberError, type RunningNode } from "@raftkv/server";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { until } from "../../support/harness/until.ts";
 import { change, HASTY, inRole, members, Nodes, put, seen } from "./joining_nodes.ts";
 
 const SECRET = "a secret of the cluster";

@@ -2,8 +2,8 @@
 
 import type { FailureBody, MemberJson, MembersAnswer, MembersBody } from "@raftkv/core/api";
 import { loadNodeConfig, type NodeEvent, type RunningNode, startNode } from "@raftkv/server";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { until } from "../../support/harness/until.ts";
 
 /** Settings of a node beside those that all nodes here share. */
 interface Given {

@@ -4,7 +4,7 @@ import { assertEquals, fail } from "@std/assert";
 import { configurationOf, type LogIndex, type NodeId, type NodeStatus } from "@raftkv/core/raft";
 import { LearnerProgressReporter } from "../../../server/membership/learner_progress.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { ManualClock } from "../../support/host.ts";
 
 const [N1, N2, N3] = ["n1", "n2", "n3"] as [NodeId, NodeId, NodeId];

@@ -8,8 +8,8 @@ import {
   type RunningNode,
   startNode,
 } from "@raftkv/server";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { until } from "../../support/harness/until.ts";
 
 /** Three places for nodes, each with a directory and a port. */
 class Hosts implements AsyncDisposable {

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { NotAMemberError } from "@raftkv/server";
-import { Site } from "../../../tools/harness/site.ts";
+import { Site } from "../../support/harness/site.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { Hosts, IDS, RECOVER } from "./hosts.ts";
 

@@ -4,9 +4,9 @@
 import { assertEquals } from "@std/assert";
 import type { MembersAnswer } from "@raftkv/core/api";
 import { loadNodeConfig, type RunningNode, startNode } from "@raftkv/server";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { until } from "../../support/harness/until.ts";
 
 type Flags = Readonly<Record<string, string>>;
 

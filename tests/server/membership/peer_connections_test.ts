@@ -4,7 +4,7 @@ import { assertEquals } from "@std/assert";
 import type { Transport } from "@raftkv/core";
 import { type Configuration, configurationOf, type Member, type NodeId } from "@raftkv/core/raft";
 import { PeerConnections } from "../../../server/membership/peer_connections.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
 const member = (id: string): Member => ({ id: id as NodeId, url: `http://${id}.test` });

@@ -3,8 +3,8 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { findingsOf } from "@raftkv/core/api/findings";
 import { ConfigError, type NodeEvent } from "@raftkv/server";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { until } from "../../support/harness/until.ts";
 import { slow } from "../../support/needs.ts";
 import { Hosts, IDS } from "./hosts.ts";
 

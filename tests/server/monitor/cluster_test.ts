@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertMatch, assertNotMatch, assertObjectMatch } from "@std/assert";
-import { Cluster } from "../../../tools/harness/cluster.ts";
-import type { ServedNode } from "../../../tools/harness/served_node.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Cluster } from "../../support/harness/cluster.ts";
+import type { ServedNode } from "../../support/harness/served_node.ts";
+import { until } from "../../support/harness/until.ts";
 import { deployed, QUERIES, RULES } from "./deployed.ts";
 import { promtool } from "./promtool.ts";
 import { ask, put, scrape } from "./scrape.ts";

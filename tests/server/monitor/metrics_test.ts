@@ -3,7 +3,7 @@ import { DEFAULT_RETENTION_POLICY } from "@raftkv/core/kv";
 import { ApiError } from "@raftkv/core/api";
 import { metricsText } from "../../../server/service/reports/metrics.ts";
 import { FakeService } from "../fake_service.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
 Deno.test("a node that can ask neither peers nor disk serves its other metrics", async () => {
   using directory = new TemporaryDirectory();

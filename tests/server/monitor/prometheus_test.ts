@@ -1,6 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Histogram } from "../../../server/monitor/prometheus.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { deployed, QUERIES, RULES } from "./deployed.ts";
 import { promtool } from "./promtool.ts";
 import { needs } from "../../support/needs.ts";

@@ -1,6 +1,6 @@
 // The checker that comes with Prometheus.
 
-import { runOrThrow } from "../../../tools/harness/run.ts";
+import { runOrThrow } from "../../../tools/run.ts";
 
 /** Runs it, and fails if it finds a fault. */
 export async function promtool(args: readonly string[], stdin?: string): Promise<void> {

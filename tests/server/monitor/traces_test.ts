@@ -1,9 +1,9 @@
 import { assertEquals, assertNotMatch, assertObjectMatch } from "@std/assert";
 import { nodeInvocation } from "../../../cli/program.ts";
-import { Program } from "../../../tools/harness/program.ts";
-import { MAIN } from "../../../tools/harness/served_node.ts";
-import { until } from "../../../tools/harness/until.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { Program } from "../../support/harness/program.ts";
+import { MAIN } from "../../support/harness/served_node.ts";
+import { until } from "../../support/harness/until.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { put } from "./scrape.ts";
 
 type Span = {

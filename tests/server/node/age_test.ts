@@ -9,7 +9,7 @@ import { startMachineOn, startNodeOn, systemHost } from "@raftkv/server/internal
 import { describeReport, reportOf } from "../../../cli/commands/cluster/node_report.ts";
 import { joinCluster } from "../../../server/membership/join.ts";
 import { AuthTasks } from "../../../server/node/auth_tasks.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { hostWithClock } from "../../support/host.ts";
 import { Hosts } from "../membership/hosts.ts";

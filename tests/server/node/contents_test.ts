@@ -6,9 +6,9 @@ import { keyFromText, type KvStateMachine } from "@raftkv/core/kv";
 import { NotAMemberError, type RunningNode, StateDivergedError } from "@raftkv/server";
 import type { StoreNode } from "@raftkv/server/internal";
 import { HISTORY } from "../../../core/kv/mvcc/event_history.ts";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { outcomeOf, Site } from "../../../tools/harness/site.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { outcomeOf, Site } from "../../support/harness/site.ts";
+import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 
 /** Starts three members with one key, and waits until they agree. */

@@ -5,8 +5,8 @@ import { connect } from "@raftkv/client";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { LostLogError } from "@raftkv/server";
 import { APPLIED_RECORD_NAME } from "../../../storage/directory/applied_record.ts";
-import { outcomeOf, Site } from "../../../tools/harness/site.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { outcomeOf, Site } from "../../support/harness/site.ts";
+import { until } from "../../support/harness/until.ts";
 
 function namesIn(directory: string): string[] {
   return [...Deno.readDirSync(directory)].map(({ name }) => name);

@@ -5,7 +5,7 @@ import { systemHost } from "../../../server/host/system_host.ts";
 import { createStoreApi } from "../../../server/node/store_api.ts";
 import { NodeParts } from "../../../server/node/node_parts.ts";
 import { startReplicated } from "../../../server/node/start_node.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { connect } from "../ws_client.ts";
 
 Deno.test("all parts stop before the first closes, and each closes after the one before", async () => {

@@ -4,8 +4,8 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { connect, KvError } from "@raftkv/client";
 import { findingsOf } from "@raftkv/core/api/findings";
 import { loadNodeConfig, startNode } from "@raftkv/server";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { until } from "../../support/harness/until.ts";
 import { slow } from "../../support/needs.ts";
 
 const MIB = 2 ** 20;

@@ -7,10 +7,10 @@ import { Credentials } from "../../../server/auth/credentials.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { PeerSockets } from "../../../server/node/peer_sockets.ts";
-import { ok } from "../../../tools/harness/raw_http.ts";
+import { ok } from "../../support/harness/raw_http.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
-import { Site } from "../../../tools/harness/site.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Site } from "../../support/harness/site.ts";
+import { until } from "../../support/harness/until.ts";
 
 async function checkLargestFrame(sender: PeerSocket, receiver: PeerSocket): Promise<void> {
   const events: string[] = [];

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { ByteSlab } from "@raftkv/core/codec";
 import { loadNodeConfig, startMachine } from "@raftkv/server";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { JournalMachine } from "../../support/journal_machine.ts";
 
 const SECRET = "a-secret-of-more-than-32-characters";

@@ -18,7 +18,7 @@ import {
 } from "@raftkv/core/raft";
 import { Replica, type Reply, StateDivergedError } from "@raftkv/core/replica";
 import { ReplicaLoop } from "../../../server/node/replica_loop.ts";
-import { append, position } from "../../../tools/harness/raft_messages.ts";
+import { append, position } from "../../support/harness/raft_messages.ts";
 import { JournalMachine, line } from "../../support/journal_machine.ts";
 import { BUDGET_MS } from "../../../server/scheduler.ts";
 import { systemHost } from "../../../server/host/system_host.ts";

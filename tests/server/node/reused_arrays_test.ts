@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import type { Entry } from "@raftkv/core/raft";
 import { loadNodeConfig, startMachine } from "@raftkv/server";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { JournalMachine } from "../../support/journal_machine.ts";
 
 /** Keeps the payloads of the log, as a member that receives them later would see them. */

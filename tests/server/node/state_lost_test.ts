@@ -6,7 +6,7 @@ import type { NodeId } from "@raftkv/core/raft";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import type { RunningNode } from "@raftkv/server";
 import { openStore } from "@raftkv/storage";
-import { Ports } from "../../../tools/harness/ports.ts";
+import { Ports } from "../../support/harness/ports.ts";
 import { append, compact, save } from "../../storage/workload.ts";
 import { entriesOf } from "../../../storage/testing/fixtures.ts";
 

@@ -12,11 +12,11 @@ import {
 } from "@raftkv/storage";
 import { createStoreApi } from "../../../server/node/store_api.ts";
 import { startReplicated } from "../../../server/node/start_node.ts";
-import { Site } from "../../../tools/harness/site.ts";
+import { Site } from "../../support/harness/site.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { joined } from "../../core/kv/apply.ts";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { until } from "../../support/harness/until.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
 const withoutEnd = (state: Uint8Array) => state.subarray(0, -1);

@@ -5,9 +5,9 @@ import { ApiError, LIMITS } from "@raftkv/core";
 import { openKv } from "@raftkv/denokv";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { checkMembersFit } from "../../../server/service/requests/refusals.ts";
-import { outcomeOf, Site } from "../../../tools/harness/site.ts";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { outcomeOf, Site } from "../../support/harness/site.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
 Deno.test("a node accepts the cursors that it makes of the longest keys", async () => {
   await using site = new Site();

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { type AppUnderTest, appUnderTest, assertFailure } from "../app_under_test.ts";
 import { RaftKV } from "@raftkv/embed";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 
 async function post(
   { request }: AppUnderTest,

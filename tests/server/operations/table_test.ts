@@ -6,7 +6,7 @@ import { ATOMIC_WRITE, SNAPSHOT_READ, WATCH } from "@raftkv/core/kv-connect";
 import { httpRequestOf } from "../../../client/http/operation.ts";
 import { type Schema, schemaOfShape, schemaOfZod } from "../../../server/openapi/json_schema.ts";
 import { ROUTES, SOCKET_OPERATIONS } from "../../../server/operations/routes.ts";
-import { Site } from "../../../tools/harness/site.ts";
+import { Site } from "../../support/harness/site.ts";
 import { assertDeclared } from "../response_schema.ts";
 import { sampleRequest } from "../sample_requests.ts";
 

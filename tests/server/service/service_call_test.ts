@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { hashOf, newToken } from "../../../server/auth/tokens.ts";
 import { ByteBudget } from "../../../server/flow/byte_budget.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { takeAllWindows } from "../flow/take_windows.ts";
 import { ManualClock } from "../../support/host.ts";
 import { appUnderTest } from "../app_under_test.ts";

@@ -5,7 +5,7 @@ import { assert, assertEquals } from "@std/assert";
 import type { ClientSocket, ClientSocketHandlers } from "../../../server/listener/client_socket.ts";
 import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
 import { WebSocketConnections } from "../../../server/websocket/websocket_connections.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { FakeService } from "../fake_service.ts";
 
 const VALUE_BYTES = 400_000;

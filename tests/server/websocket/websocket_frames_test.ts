@@ -5,7 +5,7 @@ import { Incoming, type IncomingOptions } from "../../../server/websocket/incomi
 import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
 import { connect, resultOf, rule } from "../ws_client.ts";
 import { ManualClock } from "../../support/host.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { ByteBudget, HOLD_WAIT_MS_MAX } from "../../../server/flow/byte_budget.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { BUDGET_BYTES_MAX } from "../../../server/config/memory_limits.ts";

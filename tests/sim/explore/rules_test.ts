@@ -13,7 +13,7 @@ import {
 } from "../../../sim/explore/history.ts";
 import { checkGrant, checkPair, checkSent, checkStep } from "../../../sim/explore/rules.ts";
 import type { View } from "../../../sim/explore/view.ts";
-import { accepted, entries, vote } from "../../../tools/harness/raft_messages.ts";
+import { accepted, entries, vote } from "../../support/harness/raft_messages.ts";
 
 const N1 = "n1" as NodeId;
 const N2 = "n2" as NodeId;

@@ -2,7 +2,7 @@
 // is skipped if a feature is missing, with the reason.
 
 import { fileURLToPath } from "node:url";
-import { isInstalled } from "../../../tools/harness/installed.ts";
+import { isInstalled } from "../../support/harness/installed.ts";
 import { type Need, probe } from "../../support/needs.ts";
 
 /** A feature that this machine does not have. */

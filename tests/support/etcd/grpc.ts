@@ -2,8 +2,8 @@
 
 import { Buffer } from "node:buffer";
 import { createRequire } from "node:module";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
-import { installLargePackage } from "../../../tools/harness/large_package.ts";
+import { TemporaryDirectory } from "../harness/temporary_directory.ts";
+import { installLargePackage } from "../harness/large_package.ts";
 import {
   CALL_MS_MAX,
   type Credentials,

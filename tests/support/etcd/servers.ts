@@ -3,11 +3,11 @@
 // `deno task test:only FILE -- --control` runs a test of an outside program against etcd.
 
 import { parseSubjects, writeCredentials } from "../../../cli/commands/certs/directory.ts";
-import { Cluster, electionTimeout } from "../../../tools/harness/cluster.ts";
-import { EtcdCluster } from "../../../tools/harness/etcd_cluster.ts";
-import type { NodeProcess } from "../../../tools/harness/node_process.ts";
-import type { ProcessCluster } from "../../../tools/harness/process_cluster.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { Cluster, electionTimeout } from "../harness/cluster.ts";
+import { EtcdCluster } from "../harness/etcd_cluster.ts";
+import type { NodeProcess } from "../harness/node_process.ts";
+import type { ProcessCluster } from "../harness/process_cluster.ts";
+import { TemporaryDirectory } from "../harness/temporary_directory.ts";
 
 /** etcd 3.5 and its command line, under the names that `.ci/run` gives them. */
 export const ETCD = "etcd3.5";

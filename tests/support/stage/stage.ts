@@ -4,7 +4,7 @@
 
 import type { Entry, Envelope, MembershipChange, NodeId } from "@raftkv/core/raft";
 import type { Input } from "@raftkv/core/replica";
-import { describeMessage, entries, members } from "../../../tools/harness/raft_messages.ts";
+import { describeMessage, entries, members } from "../harness/raft_messages.ts";
 import { Player } from "./player.ts";
 
 interface Underway extends Envelope {

@@ -7,12 +7,12 @@ import * as bundler from "../../../tools/bundle/bundler.ts";
 import { withoutIndentation } from "../../../tools/bundle/fast_start.ts";
 import { readModule } from "../../../tools/page/page_module.ts";
 import { describeMissingRuntime } from "../../../tools/compile/missing_runtime.ts";
-import { CLIENT, EMBEDDED } from "../../../tools/harness/install/programs.ts";
-import { LocalJsr } from "../../../tools/harness/install/local_jsr.ts";
-import { Shell } from "../../../tools/harness/install/shell.ts";
-import { runOrThrow } from "../../../tools/harness/run.ts";
-import { Site } from "../../../tools/harness/site.ts";
-import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { CLIENT, EMBEDDED } from "../../support/harness/install/programs.ts";
+import { LocalJsr } from "../../support/harness/install/local_jsr.ts";
+import { Shell } from "../../support/harness/install/shell.ts";
+import { runOrThrow } from "../../../tools/run.ts";
+import { Site } from "../../support/harness/site.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { copyCheckout } from "../../../tools/release/copy.ts";
 import { needs, slow } from "../../support/needs.ts";
 

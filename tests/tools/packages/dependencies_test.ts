@@ -2,7 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import project from "../../../deno.json" with { type: "json" };
-import { packagesImportedBy } from "../../../tools/harness/install/project.ts";
+import { packagesImportedBy } from "../../support/harness/install/project.ts";
 import { planRelease } from "../../../tools/release/plan.ts";
 import { readTree } from "../../../tools/tidy/tree.ts";
 

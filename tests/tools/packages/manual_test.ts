@@ -1,8 +1,8 @@
 import { assertArrayIncludes, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { V8_FLAGS } from "../../../cli/program.ts";
 import project from "../../../deno.json" with { type: "json" };
-import { read, readBlocks } from "../../../tools/harness/checkout.ts";
-import { WAYS } from "../../../tools/harness/install/ways.ts";
+import { read, readBlocks } from "../../support/harness/checkout.ts";
+import { WAYS } from "../../support/harness/install/ways.ts";
 import { planRelease } from "../../../tools/release/plan.ts";
 import { readTree } from "../../../tools/tidy/tree.ts";
 

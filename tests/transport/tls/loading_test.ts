@@ -1,7 +1,7 @@
 // The start of a process without TLS.
 
 import { assert, assertEquals } from "@std/assert";
-import { runOrThrow } from "../../../tools/harness/run.ts";
+import { runOrThrow } from "../../../tools/run.ts";
 import { slow } from "../../support/needs.ts";
 
 interface Module {

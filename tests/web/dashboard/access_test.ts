@@ -2,7 +2,7 @@
 
 import { assertEquals, assertFalse, assertRejects } from "@std/assert";
 import { KvError } from "@raftkv/client";
-import { Site } from "../../../tools/harness/site.ts";
+import { Site } from "../../support/harness/site.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { needs } from "../../support/needs.ts";

@@ -2,8 +2,8 @@
 
 import { assertEquals, assertFalse } from "@std/assert";
 import { assertAccessible } from "../../process/accessibility.ts";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { until } from "../../support/harness/until.ts";
 import { CLOSED, type Steps } from "./scene.ts";
 
 export const CLUSTER_STEPS: Steps = {

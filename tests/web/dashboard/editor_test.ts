@@ -2,8 +2,8 @@
 
 import { assert, assertEquals, assertFalse, assertGreater, assertLess } from "@std/assert";
 import { type Client, connect, put } from "@raftkv/client";
-import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
-import { Site } from "../../../tools/harness/site.ts";
+import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { Site } from "../../support/harness/site.ts";
 import { hrefOfKey } from "../../../web/dashboard/route.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";

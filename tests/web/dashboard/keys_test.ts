@@ -2,8 +2,8 @@
 
 import { assert, assertEquals, assertFalse } from "@std/assert";
 import { type Client, connect, put } from "@raftkv/client";
-import { outcomeOf, Site } from "../../../tools/harness/site.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { outcomeOf, Site } from "../../support/harness/site.ts";
+import { until } from "../../support/harness/until.ts";
 import { hrefOfKey } from "../../../web/dashboard/route.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";

@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { Place } from "../../process/place.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { needs } from "../../support/needs.ts";
 
 needs("chromium").test(

@@ -1,9 +1,9 @@
 // An operator opens the dashboard after something has gone wrong.
 
 import { assert, assertEquals, assertFalse, assertLess, assertMatch } from "@std/assert";
-import { Cluster } from "../../../tools/harness/cluster.ts";
-import { Site } from "../../../tools/harness/site.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Cluster } from "../../support/harness/cluster.ts";
+import { Site } from "../../support/harness/site.ts";
+import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage, type Screen } from "../../process/browser_page.ts";

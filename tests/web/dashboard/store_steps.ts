@@ -4,7 +4,7 @@ import { assertEquals, assertFalse, assertMatch } from "@std/assert";
 import { put } from "@raftkv/client";
 import { hrefOfKey } from "../../../web/dashboard/route.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { until } from "../../support/harness/until.ts";
 import { CLOSED, fill, type Steps } from "./scene.ts";
 
 const MARKUP = `<img src=x onerror="document.title='run'">&a=#+%`;

@@ -1,8 +1,8 @@
 // The manual's test of certificates, and a whole node with a rare signature.
 
 import { assertEquals, assertRejects } from "@std/assert";
-import { readBlocks } from "../../../../tools/harness/checkout.ts";
-import { Site } from "../../../../tools/harness/site.ts";
+import { readBlocks } from "../../../support/harness/checkout.ts";
+import { Site } from "../../../support/harness/site.ts";
 import { raftkv } from "../../../cli/fake_surroundings.ts";
 import { shell } from "../../../deploy/namespaces.ts";
 import { needs } from "../../../support/needs.ts";

@@ -1,6 +1,6 @@
 // Certificates that the program openssl makes and judges.
 
-import { TemporaryDirectory } from "../../../../tools/harness/temporary_directory.ts";
+import { TemporaryDirectory } from "../../../support/harness/temporary_directory.ts";
 import { shell } from "../../../deploy/namespaces.ts";
 
 /** One certificate. */

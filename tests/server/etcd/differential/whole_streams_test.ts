@@ -1,7 +1,7 @@
 // Every response of a watch is etcd's, also while RaftKV compacts by itself and etcd keeps its history.
 
 import { assertEquals } from "@std/assert";
-import { until } from "../../../../tools/harness/until.ts";
+import { until } from "../../../support/harness/until.ts";
 import { prefix } from "../../../support/etcd/client.ts";
 import { ETCD } from "../../../support/etcd/servers.ts";
 import { needs } from "../../../support/needs.ts";

@@ -1,12 +1,12 @@
 // etcd's clients for Go, Python and Node, unchanged, against a cluster.
 
 import { assertEquals } from "@std/assert";
-import { Program } from "../../../../tools/harness/program.ts";
-import { TemporaryDirectory } from "../../../../tools/harness/temporary_directory.ts";
-import { until } from "../../../../tools/harness/until.ts";
+import { Program } from "../../../support/harness/program.ts";
+import { TemporaryDirectory } from "../../../support/harness/temporary_directory.ts";
+import { until } from "../../../support/harness/until.ts";
 import { NODE_CLIENT } from "../../../support/etcd/grpc.ts";
 import { Servers } from "../../../support/etcd/servers.ts";
-import { installLargePackage } from "../../../../tools/harness/large_package.ts";
+import { installLargePackage } from "../../../support/harness/large_package.ts";
 import { needs, probe } from "../../../support/needs.ts";
 import { outputOf, whyFailing } from "./output.ts";
 import { call, compactAndRestart, startWithShortHistory } from "./restarts.ts";

@@ -1,8 +1,8 @@
 // etcd's command line.
 
 import { assert } from "@std/assert";
-import { Program } from "../../../../tools/harness/program.ts";
-import { until } from "../../../../tools/harness/until.ts";
+import { Program } from "../../../support/harness/program.ts";
+import { until } from "../../../support/harness/until.ts";
 import { ETCDCTL } from "../../../support/etcd/servers.ts";
 import { outputOf } from "./output.ts";
 

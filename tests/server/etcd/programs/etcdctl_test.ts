@@ -1,10 +1,10 @@
 // `etcdctl`, unchanged, against a cluster.
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { Site } from "../../../../tools/harness/site.ts";
-import { TemporaryDirectory } from "../../../../tools/harness/temporary_directory.ts";
+import { Site } from "../../../support/harness/site.ts";
+import { TemporaryDirectory } from "../../../support/harness/temporary_directory.ts";
 import { raftkv } from "../../../cli/fake_surroundings.ts";
-import { until } from "../../../../tools/harness/until.ts";
+import { until } from "../../../support/harness/until.ts";
 import { ETCDCTL, Servers } from "../../../support/etcd/servers.ts";
 import { needs } from "../../../support/needs.ts";
 import { Etcdctl, printed } from "./etcdctl.ts";

@@ -1,10 +1,10 @@
 // The control plane of Kubernetes on loopback, with its state in a cluster that requires mutual TLS.
 
 import { assert } from "@std/assert";
-import { read } from "../../../../tools/harness/checkout.ts";
-import { Ports } from "../../../../tools/harness/ports.ts";
-import { Program } from "../../../../tools/harness/program.ts";
-import { until } from "../../../../tools/harness/until.ts";
+import { read } from "../../../support/harness/checkout.ts";
+import { Ports } from "../../../support/harness/ports.ts";
+import { Program } from "../../../support/harness/program.ts";
+import { until } from "../../../support/harness/until.ts";
 import { raftkv } from "../../../cli/fake_surroundings.ts";
 import { IS_CONTROL, type Servers } from "../../../support/etcd/servers.ts";
 

@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { assert, assertEquals } from "@std/assert";
-import { until } from "../../../../tools/harness/until.ts";
+import { until } from "../../../support/harness/until.ts";
 import { Gateway } from "../../../support/etcd/gateway.ts";
 import type { Servers } from "../../../support/etcd/servers.ts";
 import { type Kubernetes, PATIENCE, type Resource } from "./kubernetes.ts";

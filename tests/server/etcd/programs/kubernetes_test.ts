@@ -1,7 +1,7 @@
 // kube-apiserver and kube-controller-manager, unchanged, with their state in a cluster.
 
 import { assert, assertEquals } from "@std/assert";
-import { until } from "../../../../tools/harness/until.ts";
+import { until } from "../../../support/harness/until.ts";
 import { raftkv } from "../../../cli/fake_surroundings.ts";
 import { ETCD, Servers } from "../../../support/etcd/servers.ts";
 import { needs } from "../../../support/needs.ts";

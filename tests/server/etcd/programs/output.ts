@@ -1,7 +1,7 @@
 // The output of a program that must succeed.
 
 import { assertEquals } from "@std/assert";
-import { Program } from "../../../../tools/harness/program.ts";
+import { Program } from "../../../support/harness/program.ts";
 
 /** Far longer than any of these programs takes. */
 const RUN_MS_MAX = 600_000;

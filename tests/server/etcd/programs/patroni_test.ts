@@ -1,10 +1,10 @@
 // Patroni, unchanged, keeps two PostgreSQL servers, and its leader lock, in a cluster.
 
 import { assertEquals } from "@std/assert";
-import { Ports } from "../../../../tools/harness/ports.ts";
-import { Program } from "../../../../tools/harness/program.ts";
-import { TemporaryDirectory } from "../../../../tools/harness/temporary_directory.ts";
-import { until } from "../../../../tools/harness/until.ts";
+import { Ports } from "../../../support/harness/ports.ts";
+import { Program } from "../../../support/harness/program.ts";
+import { TemporaryDirectory } from "../../../support/harness/temporary_directory.ts";
+import { until } from "../../../support/harness/until.ts";
 import { Gateway } from "../../../support/etcd/gateway.ts";
 import { Servers } from "../../../support/etcd/servers.ts";
 import { needs } from "../../../support/needs.ts";

@@ -1,8 +1,8 @@
 // Commands of `etcdctl` that wait on keys that nobody writes, while the cluster goes on.
 
 import { assertEquals } from "@std/assert";
-import type { Program } from "../../../../tools/harness/program.ts";
-import { until } from "../../../../tools/harness/until.ts";
+import type { Program } from "../../../support/harness/program.ts";
+import { until } from "../../../support/harness/until.ts";
 import { ETCDCTL } from "../../../support/etcd/servers.ts";
 import { needs } from "../../../support/needs.ts";
 import { Etcdctl } from "./etcdctl.ts";

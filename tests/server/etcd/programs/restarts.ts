@@ -1,7 +1,7 @@
 // Automatic compaction and a rolling restart, which each program meets sooner or later.
 
 import { assertEquals } from "@std/assert";
-import { until } from "../../../../tools/harness/until.ts";
+import { until } from "../../../support/harness/until.ts";
 import { ask } from "../../../deploy/ask.ts";
 import type { Method, Reply, Request } from "../../../support/etcd/client.ts";
 import { Gateway } from "../../../support/etcd/gateway.ts";

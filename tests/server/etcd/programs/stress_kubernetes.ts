@@ -1,7 +1,7 @@
 // Runs Kubernetes under load while nodes of its store fail: `deno task stress kubernetes`.
 
 import { parseArgs } from "@std/cli/parse-args";
-import { isInstalled } from "../../../../tools/harness/installed.ts";
+import { isInstalled } from "../../../support/harness/installed.ts";
 import { readFlags, usageError } from "../../../../tools/usage_error.ts";
 import { parseInteger } from "../../../../tools/whole_number.ts";
 import { Servers } from "../../../support/etcd/servers.ts";

@@ -1,9 +1,9 @@
 // Traefik, unchanged, takes its routes from the keys of a cluster.
 
 import { assertEquals } from "@std/assert";
-import { Ports } from "../../../../tools/harness/ports.ts";
-import { Program } from "../../../../tools/harness/program.ts";
-import { until } from "../../../../tools/harness/until.ts";
+import { Ports } from "../../../support/harness/ports.ts";
+import { Program } from "../../../support/harness/program.ts";
+import { until } from "../../../support/harness/until.ts";
 import { ask } from "../../../deploy/ask.ts";
 import type { Servers } from "../../../support/etcd/servers.ts";
 import { needs } from "../../../support/needs.ts";

@@ -1,10 +1,10 @@
 // Two servers of Vault, unchanged, keep their data and the lock of the active one in a cluster.
 
 import { assert, assertEquals, assertNotMatch } from "@std/assert";
-import { Ports } from "../../../../tools/harness/ports.ts";
-import { Program } from "../../../../tools/harness/program.ts";
-import { TemporaryDirectory } from "../../../../tools/harness/temporary_directory.ts";
-import { until } from "../../../../tools/harness/until.ts";
+import { Ports } from "../../../support/harness/ports.ts";
+import { Program } from "../../../support/harness/program.ts";
+import { TemporaryDirectory } from "../../../support/harness/temporary_directory.ts";
+import { until } from "../../../support/harness/until.ts";
 import { ask, type Question } from "../../../deploy/ask.ts";
 import type { Servers } from "../../../support/etcd/servers.ts";
 import { needs } from "../../../support/needs.ts";

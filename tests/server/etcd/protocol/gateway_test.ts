@@ -3,8 +3,8 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
 import type { Call, EtcdService } from "../../../../server/etcd/protocol/service.ts";
-import { rawConnect } from "../../../../tools/harness/raw_http.ts";
-import { until } from "../../../../tools/harness/until.ts";
+import { rawConnect } from "../../../support/harness/raw_http.ts";
+import { until } from "../../../support/harness/until.ts";
 import { ManualClock } from "../../../support/host.ts";
 import { endOf, ScriptedNode } from "./scripted_node.ts";
 

@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { blocksOf } from "./code_blocks.ts";
 
 /** The root of the checkout, with a slash at its end. */
-export const CHECKOUT: string = fileURLToPath(new URL("../../", import.meta.url));
+export const CHECKOUT: string = fileURLToPath(new URL("../../../", import.meta.url));
 
 /** Reads a file of the checkout. */
 export function read(path: string): string {

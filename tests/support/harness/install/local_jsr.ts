@@ -4,8 +4,8 @@
 import { assertEquals } from "@std/assert";
 import { createHash } from "node:crypto";
 import { cpSync, readdirSync } from "node:fs";
-import project from "../../../deno.json" with { type: "json" };
-import { copyCheckout } from "../../release/copy.ts";
+import project from "../../../../deno.json" with { type: "json" };
+import { copyCheckout } from "../../../../tools/release/copy.ts";
 import { CHECKOUT } from "../checkout.ts";
 import { Shell } from "./shell.ts";
 

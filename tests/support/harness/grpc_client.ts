@@ -8,11 +8,11 @@ import {
   connect,
   type SecureClientSessionOptions,
 } from "node:http2";
-import { type Message, typeOf } from "../../server/etcd/protocol/message_type.ts";
-import type { Decoded, Encodable } from "../../server/etcd/protocol/messages.ts";
-import { type MethodName, METHODS } from "../../server/etcd/protocol/methods.ts";
-import { decode, encodeInPieces } from "../../server/etcd/protocol/protobuf.ts";
-import type { MessageName } from "../../server/etcd/protocol/schema.ts";
+import { type Message, typeOf } from "../../../server/etcd/protocol/message_type.ts";
+import type { Decoded, Encodable } from "../../../server/etcd/protocol/messages.ts";
+import { type MethodName, METHODS } from "../../../server/etcd/protocol/methods.ts";
+import { decode, encodeInPieces } from "../../../server/etcd/protocol/protobuf.ts";
+import type { MessageName } from "../../../server/etcd/protocol/schema.ts";
 
 type Metadata = Readonly<Record<string, string>>;
 type RequestOf<Name extends MethodName> = Encodable<typeof METHODS[Name]["request"]>;

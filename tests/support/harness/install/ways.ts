@@ -1,7 +1,7 @@
 // The ways to install RaftKV. docs/installation.md shows the usual ones.
 
-import { V8_FLAGS } from "../../../cli/program.ts";
-import project from "../../../deno.json" with { type: "json" };
+import { V8_FLAGS } from "../../../../cli/program.ts";
+import project from "../../../../deno.json" with { type: "json" };
 import { CLIENT, DENO_KV, EMBEDDED } from "./programs.ts";
 
 /** One way. `$REPO` is a checkout in which the bundle and the packages for npm are built. */

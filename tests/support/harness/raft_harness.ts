@@ -18,7 +18,7 @@ import {
   type StoredEntry,
   type Term,
 } from "@raftkv/core/raft";
-import { pcg32 } from "../../core/random.ts";
+import { pcg32 } from "../../../core/random.ts";
 import { describeMessage, entries, members, type Pair, position } from "./raft_messages.ts";
 
 /** Initial state of a node on the harness. */

@@ -1,6 +1,6 @@
 // HTTP as bytes on a connection, for requests that no client library would send.
 
-import type { HttpResponse } from "../../server/listener/message.ts";
+import type { HttpResponse } from "../../../server/listener/message.ts";
 
 /** A response of a handler, with this body. */
 export function ok(body: HttpResponse["body"]): HttpResponse {

@@ -1,6 +1,6 @@
 // `raftkv proxy` as a process.
 
-import { PERMISSIONS } from "../compile/missing_runtime.ts";
+import { PERMISSIONS } from "../../../tools/compile/missing_runtime.ts";
 import { Program } from "./program.ts";
 import { MAIN } from "./served_node.ts";
 import { until } from "./until.ts";

@@ -2,7 +2,7 @@
 
 import { connect, type ConnectOptions, type Kv } from "@raftkv/client";
 import { loadNodeConfig, type NodeEvent, type RunningNode, startNode } from "@raftkv/server";
-import { parseSubjects, writeCredentials } from "../../cli/commands/certs/directory.ts";
+import { parseSubjects, writeCredentials } from "../../../cli/commands/certs/directory.ts";
 import { TemporaryDirectory } from "./temporary_directory.ts";
 
 type Flags = Readonly<Record<string, string>>;

@@ -1,6 +1,6 @@
 // The code blocks of the documents and of the docstrings.
 
-import type { Tree } from "../tidy/tree.ts";
+import type { Tree } from "../../../tools/tidy/tree.ts";
 
 /** One block. */
 export interface Block {

@@ -1,7 +1,7 @@
 // Follows a way to install RaftKV, from an empty home to the first response.
 
 import { assert, assertEquals } from "@std/assert";
-import { V8_FLAGS } from "../../../cli/program.ts";
+import { V8_FLAGS } from "../../../../cli/program.ts";
 import { CHECKOUT } from "../checkout.ts";
 import { Home, type Started } from "./home.ts";
 import { LocalJsr } from "./local_jsr.ts";

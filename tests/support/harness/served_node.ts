@@ -2,15 +2,15 @@
 
 import { assertEquals } from "@std/assert";
 import { connect, type ConnectOptions, type Kv, type NodeStatusJson } from "@raftkv/client";
-import { type NodeReport, parseReport } from "../../cli/commands/cluster/node_report.ts";
-import { EXIT } from "../../cli/exit_code.ts";
-import { nodeInvocation } from "../../cli/program.ts";
+import { type NodeReport, parseReport } from "../../../cli/commands/cluster/node_report.ts";
+import { EXIT } from "../../../cli/exit_code.ts";
+import { nodeInvocation } from "../../../cli/program.ts";
 import { NodeProcess } from "./node_process.ts";
 import type { Program } from "./program.ts";
 import { until } from "./until.ts";
 
 /** The program of a node in a checkout. */
-export const MAIN: string = new URL("../../cli/main.ts", import.meta.url).href;
+export const MAIN: string = new URL("../../../cli/main.ts", import.meta.url).href;
 
 /** A report of a node, and its time of arrival. */
 export interface Heard {
