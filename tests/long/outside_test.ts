@@ -1,7 +1,7 @@
 // The guides and examples in a project that installs the packages of a release.
 
 import { assert, assertEquals, assertGreater } from "@std/assert";
-import { SKIP_SYSTEM_TESTS } from "../../tools/gate/report.ts";
+import { SKIP_SYSTEM_TESTS } from "../gate/report.ts";
 import { CHECKOUT } from "../support/harness/checkout.ts";
 import { CLIENT } from "../support/harness/install/programs.ts";
 import { NPM_LIBRARIES, packagesImportedBy, Project } from "../support/harness/install/project.ts";

@@ -1,7 +1,7 @@
 // Tests that need more than Deno, or much time. `deno test` and `deno task test` leave them to
 // `deno task test:system`, which skips a test, with the reason, if the machine lacks what it needs.
 
-import { SKIP_SYSTEM_TESTS, SYSTEM_TAG } from "../../tools/gate/report.ts";
+import { SKIP_SYSTEM_TESTS, SYSTEM_TAG } from "../gate/report.ts";
 import { isInstalled } from "./harness/installed.ts";
 
 /** The name of a program, or the result of a {@linkcode probe}. */

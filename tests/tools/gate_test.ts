@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
 import { assertArrayIncludes, assertEquals, assertStringIncludes } from "@std/assert";
-import { HEAVY_FILES } from "../../tools/gate/heavy_files.ts";
-import { checkJobs, testJobs } from "../../tools/gate/jobs.ts";
-import { causeOf, countOf } from "../../tools/gate/report.ts";
-import { Runner } from "../../tools/gate/runner.ts";
-import { DENO_PINNED, whyNoRuntimeTests } from "../../tools/gate/runtime_faults.ts";
+import { HEAVY_FILES } from "../gate/heavy_files.ts";
+import { checkJobs, testJobs } from "../gate/jobs.ts";
+import { causeOf, countOf } from "../gate/report.ts";
+import { Runner } from "../gate/runner.ts";
+import { DENO_PINNED, whyNoRuntimeTests } from "../gate/runtime_faults.ts";
 import { CHECKOUT, read } from "../support/harness/checkout.ts";
 import { run } from "../../tools/run.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";

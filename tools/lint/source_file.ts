@@ -45,7 +45,8 @@ export function sourceFileOf(filename: string): SourceFile {
 /** Whether the file is code that others read and run, not a test, a harness or a linked package. */
 export function isProduction(place: SourceFile): boolean {
   if (place.path.startsWith("tools/links/")) return false;
-  return place.member !== null || /^(?:mod\.ts$|deprecated\.ts$|tools\/)/.test(place.path);
+  return place.member !== null ||
+    /^(?:mod\.ts$|deprecated\.ts$|tools\/|tests\/gate\/)/.test(place.path);
 }
 
 function slashes(path: string): string {

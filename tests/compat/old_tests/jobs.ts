@@ -1,8 +1,8 @@
 // The jobs that run the tests of a release against a product, and check their types.
 
 import { fileURLToPath } from "node:url";
-import { batchesOf, type Job } from "../../../tools/gate/jobs.ts";
-import { SKIP_SYSTEM_TESTS } from "../../../tools/gate/report.ts";
+import { batchesOf, type Job } from "../../gate/jobs.ts";
+import { SKIP_SYSTEM_TESTS } from "../../gate/report.ts";
 import { differencesIn, typeErrorsIn } from "./differences.ts";
 import type { Plan } from "./plan.ts";
 import type { OldTest } from "./selection.ts";

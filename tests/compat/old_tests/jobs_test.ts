@@ -1,7 +1,7 @@
 // The old tests must notice a broken product, and the list of differences must hide nothing else.
 
 import { assertEquals, assertNotEquals, assertStringIncludes } from "@std/assert";
-import type { Job } from "../../../tools/gate/jobs.ts";
+import type { Job } from "../../gate/jobs.ts";
 import { CHECKOUT } from "../../support/harness/checkout.ts";
 import { run, runOrThrow } from "../../../tools/run.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";

@@ -2,7 +2,7 @@
 // `MAY_DIFFER`, a JSON array with a list of names for each file.
 
 import { pathToFileURL } from "node:url";
-import { SYSTEM_TAG } from "../../../tools/gate/report.ts";
+import { SYSTEM_TAG } from "../../gate/report.ts";
 
 const NOTE = " (skipped: ";
 

@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseArgs } from "@std/cli/parse-args";
-import { Runner } from "../../../tools/gate/runner.ts";
+import { Runner } from "../../gate/runner.ts";
 import { CHECKOUT } from "../../support/harness/checkout.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { usageError } from "../../../tools/usage_error.ts";

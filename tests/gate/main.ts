@@ -1,16 +1,16 @@
 // Runs the jobs of `deno task test`, `deno task ok` and `deno task test:system`, or of several of them.
 
-import { HEAVY_FILES } from "../tools/gate/heavy_files.ts";
-import { checkJobs, type Job, testJobs } from "../tools/gate/jobs.ts";
-import { Runner } from "../tools/gate/runner.ts";
-import { RUNTIME_TESTS, whyNoRuntimeTests } from "../tools/gate/runtime_faults.ts";
-import { CHECKOUT } from "./support/harness/checkout.ts";
-import { TemporaryDirectory } from "./support/harness/temporary_directory.ts";
-import { SUBTASKS } from "../tools/task/subtasks.ts";
-import { oldTestJobs } from "./compat/old_tests/jobs.ts";
-import { unlessCoveredBy } from "./compat/old_tests/plan.ts";
-import { unpackLastReleases, whyNoReleases } from "./compat/old_tests/releases.ts";
-import { readCheckout } from "./compat/old_tests/workspace.ts";
+import { HEAVY_FILES } from "./heavy_files.ts";
+import { checkJobs, type Job, testJobs } from "./jobs.ts";
+import { Runner } from "./runner.ts";
+import { RUNTIME_TESTS, whyNoRuntimeTests } from "./runtime_faults.ts";
+import { CHECKOUT } from "../support/harness/checkout.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { SUBTASKS } from "../../tools/task/subtasks.ts";
+import { oldTestJobs } from "../compat/old_tests/jobs.ts";
+import { unlessCoveredBy } from "../compat/old_tests/plan.ts";
+import { unpackLastReleases, whyNoReleases } from "../compat/old_tests/releases.ts";
+import { readCheckout } from "../compat/old_tests/workspace.ts";
 
 const WORDS = ["test", "ok", "test:system", "test:endurance", "--require-installed"];
 

@@ -2,7 +2,7 @@
 // with the causes of the failures, since the end of a long log is what people see, and with the total:
 // `N passed, N failed`.
 
-import { Program } from "../../tests/support/harness/program.ts";
+import { Program } from "../support/harness/program.ts";
 import type { Job } from "./jobs.ts";
 import { causeOf, type Count, countOf, summaryOf } from "./report.ts";
 

@@ -1,6 +1,6 @@
 // Divides the checks and tests into jobs, each of which is one process.
 
-import { SUBTASKS } from "../task/subtasks.ts";
+import { SUBTASKS } from "../../tools/task/subtasks.ts";
 import { HEAVY_FILES } from "./heavy_files.ts";
 import { SKIP_SYSTEM_TESTS, SYSTEM_TAG } from "./report.ts";
 
