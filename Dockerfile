@@ -8,7 +8,7 @@ WORKDIR /volumes/data
 WORKDIR /volumes/secret
 WORKDIR /src
 COPY . .
-RUN ["deno", "run", "--allow-all", "tools/bundle.ts"]
+RUN ["deno", "run", "--allow-all", "tools/bundle/main.ts"]
 
 FROM deno
 # These replace the labels of Deno's image. A release fills in the empty ones.

@@ -1,6 +1,6 @@
 // Measures `raftkv sync` of folders of two sizes against three nodes: `deno task bench sync`.
 
-import { writeBundle } from "../tools/bundle.ts";
+import { writeBundle } from "../tools/bundle/main.ts";
 import { Cluster } from "../tests/support/harness/cluster.ts";
 import { runOrThrow } from "../tools/run.ts";
 import { TemporaryDirectory } from "../tests/support/harness/temporary_directory.ts";

@@ -56,7 +56,16 @@ for (const target of flags.target.length > 0 ? flags.target : TARGETS) {
   const archive = join(output, `${name}.tar.gz`);
   const binary = join(scratch, name, "raftkv");
   cpSync(shared, join(scratch, name), { recursive: true });
-  await step(["deno", "run", "-A", "tools/compile.ts", "--target", target, "--output", binary]);
+  await step([
+    "deno",
+    "run",
+    "-A",
+    "tools/compile/main.ts",
+    "--target",
+    target,
+    "--output",
+    binary,
+  ]);
   cpSync(join(ROOT, "dist", NOTICES), join(scratch, name, NOTICES));
   await step(["tar", "-czf", archive, name], scratch);
   console.log(`Wrote ${archive}`);

@@ -1,5 +1,5 @@
 # Publishes a tag once all checks have passed: the archives, the image and the packages on JSR.
-# A run that broke off can be repeated. tools/release.ts has the whole procedure.
+# A run that broke off can be repeated. tools/release/main.ts has the whole procedure.
 # It needs two variables of the repository: JSR_URL, and IMAGE, the image's full name on GitHub.
 # Link each JSR package to the repository, so that no token is needed.
 name: Release

@@ -17,6 +17,6 @@ export async function buildCommit(commit: string, directory: string): Promise<st
   const archive = `${directory}/files.tar`;
   await runOrThrow("git", ["-C", CHECKOUT, "archive", "--output", archive, commit]);
   await runOrThrow("tar", ["-xf", archive, "-C", directory]);
-  await runOrThrow(Deno.execPath(), ["run", "-qA", "tools/bundle.ts"], { cwd: directory });
+  await runOrThrow(Deno.execPath(), ["task", "-q", "bundle"], { cwd: directory });
   return `${directory}/dist/raftkv.js`;
 }

@@ -2,7 +2,7 @@
 // WebSocket for many requests on one connection.
 
 import { V8_FLAGS } from "../../cli/program.ts";
-import { writeBundle } from "../../tools/bundle.ts";
+import { writeBundle } from "../../tools/bundle/main.ts";
 import type { Place } from "../../tests/support/harness/network.ts";
 import { NodeProcess } from "../../tests/support/harness/node_process.ts";
 import { ProcessCluster } from "../../tests/support/harness/process_cluster.ts";

@@ -83,7 +83,7 @@ needs("npm").test(
     jsr.addLinks();
     using home = new Home({ CHECKOUT, JSR_URL: jsr.url, JSR_TOKEN: "any" });
     await home.run('mkdir raftkv && cp -R "$CHECKOUT"/* raftkv');
-    const tasks = { ...project.tasks, ok: "deno info tools/tidy.ts", "test:system": "exit 1" };
+    const tasks = { ...project.tasks, ok: "deno info tools/tidy/main.ts", "test:system": "exit 1" };
     home.write("raftkv/deno.json", JSON.stringify({ ...project, tasks }));
     const release = (first: string) =>
       home.run("cd raftkv", first, "! deno task release --publish 2>&1");

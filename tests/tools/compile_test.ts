@@ -48,7 +48,7 @@ needs(LINUX).test(
     const bundle = new URL("dist/raftkv.js", ROOT);
     const hadBundle = existsSync(bundle);
     try {
-      const args = ["run", "-A", new URL("tools/compile.ts", ROOT).href, "-o", "my binary"];
+      const args = ["run", "-A", new URL("tools/compile/main.ts", ROOT).href, "-o", "my binary"];
       const { code, stdout, stderr } = await run(Deno.execPath(), args, {
         cwd: ROOT,
         env: { DENORT_BIN: RUNTIME, INIT_CWD: directory },

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import plugin from "../../tools/lint_plugin.ts";
+import plugin from "../../tools/lint/plugin.ts";
 import { ROOT } from "../../tools/lint/source_file.ts";
 
 /** Returns the messages of one rule for a file at `path` in the workspace. */

@@ -7,12 +7,19 @@ const ROOT = new URL("../../", import.meta.url);
 
 /** By their tasks; what each must not take. */
 const TOOLS = [
-  ["sim", "tools/sim.ts", "--seeds=0", "--seed=x"],
-  ["stress mutants", "tools/mutants.ts", "--jobs=x", "--row=none", "--family=none", "--tenth=10"],
+  ["sim", "tools/sim/main.ts", "--seeds=0", "--seed=x"],
+  [
+    "stress mutants",
+    "tools/mutants/main.ts",
+    "--jobs=x",
+    "--row=none",
+    "--family=none",
+    "--tenth=10",
+  ],
   ["stress explore", "tools/explore.ts", "--depth=0", "--start=nowhere"],
   ["stress kill", "tests/process/stress_kill.ts", "--rounds=0", "--writes=20001"],
   ["stress locks", "tests/process/stress_locks.ts", "--rounds=many"],
-  ["build binary", "tools/compile.ts", "--target=nowhere", "--output=", "cli/mod.ts"],
+  ["build binary", "tools/compile/main.ts", "--target=nowhere", "--output=", "cli/mod.ts"],
   ["bench compare", "bench/compare.ts", "--rounds=0"],
   ["bench profile", "bench/profile.ts", "--clients=0"],
 ] as const;

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import project from "../../deno.json" with { type: "json" };
-import { writeBundle } from "../../tools/bundle.ts";
+import { writeBundle } from "../../tools/bundle/main.ts";
 import { CHECKOUT, read } from "../support/harness/checkout.ts";
 import { run } from "../../tools/run.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";

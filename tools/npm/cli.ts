@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { V8_FLAGS } from "../../cli/program.ts";
 import project from "../../package.json" with { type: "json" };
 import { step } from "../build_step.ts";
-import { writeBundle } from "../bundle.ts";
+import { writeBundle } from "../bundle/main.ts";
 import { INSTALLED_PERMISSIONS } from "../compile/missing_runtime.ts";
 
 const SOURCES = {

@@ -13,25 +13,28 @@ export const SUBTASKS = {
       "check -q --config=web/editor/deno.json web/editor/editor.ts",
     ],
     snippets: ["Check the types of code in documents", "run -A tools/check_packages.ts examples"],
-    lint: ["Apply Deno's lint rules and our own", "run -A tools/lint.ts"],
+    lint: ["Apply Deno's lint rules and our own", "run -A tools/lint/main.ts"],
     format: ["Check the formatting", "fmt --check"],
-    tidy: ["Find long files, dead files, import cycles and dead links", "run -R tools/tidy.ts"],
+    tidy: [
+      "Find long files, dead files, import cycles and dead links",
+      "run -R tools/tidy/main.ts",
+    ],
     jsdoc: ["Find exports without a comment or a type", "run -A tools/check_packages.ts doc"],
     packages: ["Publish all packages as a dry run", "run -A tools/check_packages.ts publish"],
   },
   build: {
     bundle: [
       "Write dist/raftkv.js, the command line in one file",
-      "run -A tools/bundle.ts",
+      "run -A tools/bundle/main.ts",
     ],
-    binary: ["Write dist/raftkv, the command line as a binary", "run -A tools/compile.ts"],
+    binary: ["Write dist/raftkv, the command line as a binary", "run -A tools/compile/main.ts"],
     archives: ["Write an archive of the binary for each system", "run -A tools/archives.ts"],
     fields: [
       "Copy the fields of results from the table to their types",
-      "run -A tools/result_fields.ts",
+      "run -A tools/result_fields/main.ts",
     ],
-    npm: ["Write the npm packages into dist/npm", "run -A tools/npm.ts"],
-    pages: ["Build the dashboard and the playground that nodes serve", "run -A tools/page.ts"],
+    npm: ["Write the npm packages into dist/npm", "run -A tools/npm/main.ts"],
+    pages: ["Build the dashboard and the playground that nodes serve", "run -A tools/page/main.ts"],
     "real-std": [
       "Replace the stand-ins for @std by JSR's packages, in deno.json and deno.lock",
       "run -A tools/real_std.ts",
@@ -62,7 +65,10 @@ export const SUBTASKS = {
       "Try every order of a few events at three nodes",
       "run --v8-flags=--max-old-space-size=12000 tools/explore.ts",
     ],
-    mutants: ["Insert known bugs, and check that the tests find them", "run -A tools/mutants.ts"],
+    mutants: [
+      "Insert known bugs, and check that the tests find them",
+      "run -A tools/mutants/main.ts",
+    ],
     smoke: ["Run the README's lines against a built program: COMMAND", "run -A tools/smoke.ts"],
     long: [
       "Run tests/long: more kills, seeds and installs",

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { V8_FLAGS } from "../../../cli/program.ts";
-import { writeBundle } from "../../../tools/bundle.ts";
+import { writeBundle } from "../../../tools/bundle/main.ts";
 import * as bundler from "../../../tools/bundle/bundler.ts";
 import { withoutIndentation } from "../../../tools/bundle/fast_start.ts";
 import { readModule } from "../../../tools/page/page_module.ts";

@@ -1,7 +1,7 @@
 // Runs a subtask with the remaining arguments: `deno task stress kill --rounds 3`.
 
-import { DEFAULTS, type Subtask, SUBTASKS } from "./task/subtasks.ts";
-import { usageError } from "./usage_error.ts";
+import { DEFAULTS, type Subtask, SUBTASKS } from "./subtasks.ts";
+import { usageError } from "../usage_error.ts";
 
 const [task = "", ...args] = Deno.args;
 const subtasks = new Map<string, Subtask>(Object.entries(SUBTASKS[task as keyof typeof SUBTASKS]));

@@ -1,11 +1,11 @@
 // Builds the command line as one file: `deno task build bundle`.
 
 import { dirname, join } from "node:path";
-import { ROOT } from "./build_step.ts";
-import { bundle } from "./bundle/bundler.ts";
-import { asAscii, withLazyBuiltins, withoutIndentation } from "./bundle/fast_start.ts";
-import { joinNotices, NOTICES } from "./bundle/notices.ts";
-import { readModule } from "./page/page_module.ts";
+import { ROOT } from "../build_step.ts";
+import { bundle } from "./bundler.ts";
+import { asAscii, withLazyBuiltins, withoutIndentation } from "./fast_start.ts";
+import { joinNotices, NOTICES } from "./notices.ts";
+import { readModule } from "../page/page_module.ts";
 
 /** The file that the task writes. */
 export const BUNDLE: string = join(ROOT, "dist/raftkv.js");

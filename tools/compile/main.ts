@@ -8,13 +8,13 @@
 
 import { parseArgs } from "@std/cli/parse-args";
 import { relative, resolve } from "node:path";
-import { V8_FLAGS } from "../cli/program.ts";
-import { run, runOrThrow } from "./run.ts";
-import { ROOT } from "./build_step.ts";
-import { BUNDLE, writeBundle } from "./bundle.ts";
-import { describeMissingRuntime, INSTALLED_PERMISSIONS } from "./compile/missing_runtime.ts";
-import { TARGETS } from "./compile/targets.ts";
-import { usageError } from "./usage_error.ts";
+import { V8_FLAGS } from "../../cli/program.ts";
+import { run, runOrThrow } from "../run.ts";
+import { ROOT } from "../build_step.ts";
+import { BUNDLE, writeBundle } from "../bundle/main.ts";
+import { describeMissingRuntime, INSTALLED_PERMISSIONS } from "./missing_runtime.ts";
+import { TARGETS } from "./targets.ts";
+import { usageError } from "../usage_error.ts";
 
 const TASK = "build binary";
 

@@ -6,11 +6,11 @@
 import { parseArgs } from "@std/cli/parse-args";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import project from "../package.json" with { type: "json" };
-import { fromCaller, ROOT, scratchDirectory, step } from "./build_step.ts";
-import { buildCli } from "./npm/cli.ts";
-import { buildClient, buildDenoKv } from "./npm/library.ts";
-import { usageError } from "./usage_error.ts";
+import project from "../../package.json" with { type: "json" };
+import { fromCaller, ROOT, scratchDirectory, step } from "../build_step.ts";
+import { buildCli } from "./cli.ts";
+import { buildClient, buildDenoKv } from "./library.ts";
+import { usageError } from "../usage_error.ts";
 
 const HELP = `deno task build npm [flags]
 

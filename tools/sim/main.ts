@@ -1,10 +1,10 @@
 // Runs simulated clusters with faults: `deno task sim --help`.
 
-import { usageError } from "./usage_error.ts";
-import { parseOptions } from "./sim/options.ts";
-import { HELP } from "./sim/help.ts";
-import { runBatch } from "./sim/batch.ts";
-import { replay } from "./sim/replay.ts";
+import { usageError } from "../usage_error.ts";
+import { parseOptions } from "./options.ts";
+import { HELP } from "./help.ts";
+import { runBatch } from "./batch.ts";
+import { replay } from "./replay.ts";
 
 const options = parseOptions(Deno.args);
 switch (options.kind) {

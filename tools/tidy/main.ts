@@ -1,15 +1,15 @@
 // Checks that concern several files at once, which no linter sees: `deno task check tidy`.
 
-import { questioningComments, strayModuleTags } from "./tidy/comments.ts";
-import { deadLinks } from "./tidy/doc_links.ts";
-import { circles, deadFiles, importsOfTests } from "./tidy/imports.ts";
-import { fileNames } from "./tidy/names.ts";
-import { longFiles } from "./tidy/sizes.ts";
-import { ruleProblems } from "./tidy/rules.ts";
-import { readTree } from "./tidy/tree.ts";
-import { bannedWords } from "./tidy/words.ts";
+import { questioningComments, strayModuleTags } from "./comments.ts";
+import { deadLinks } from "./doc_links.ts";
+import { circles, deadFiles, importsOfTests } from "./imports.ts";
+import { fileNames } from "./names.ts";
+import { longFiles } from "./sizes.ts";
+import { ruleProblems } from "./rules.ts";
+import { readTree } from "./tree.ts";
+import { bannedWords } from "./words.ts";
 
-const tree = readTree(new URL("../", import.meta.url));
+const tree = readTree(new URL("../../", import.meta.url));
 const problems = [
   ...fileNames(tree),
   ...longFiles(tree),

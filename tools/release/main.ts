@@ -18,17 +18,17 @@ import { parseArgs } from "@std/cli/parse-args";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import project from "../deno.json" with { type: "json" };
-import { scratchDirectory } from "./build_step.ts";
-import { PAGES } from "./page/build.ts";
-import { readModule } from "./page/page_module.ts";
-import { copyCheckout } from "./release/copy.ts";
-import { type Package, planRelease } from "./release/plan.ts";
-import { changesFor, requirePrepared } from "./release/prepare.ts";
-import { readTree } from "./tidy/tree.ts";
-import { readFlags, usageError } from "./usage_error.ts";
+import project from "../../deno.json" with { type: "json" };
+import { scratchDirectory } from "../build_step.ts";
+import { PAGES } from "../page/build.ts";
+import { readModule } from "../page/page_module.ts";
+import { copyCheckout } from "./copy.ts";
+import { type Package, planRelease } from "./plan.ts";
+import { changesFor, requirePrepared } from "./prepare.ts";
+import { readTree } from "../tidy/tree.ts";
+import { readFlags, usageError } from "../usage_error.ts";
 
-const ROOT = new URL("../", import.meta.url);
+const ROOT = new URL("../../", import.meta.url);
 const HELP = `deno task release --prepare VERSION
 
 Writes the version into all files, heads the changelog with it, removes the notices
@@ -151,7 +151,7 @@ function publish({ folder }: Package, more: readonly string[]): Promise<boolean>
 function copyRootPackage(): string {
   const copy = scratchDirectory();
   copyCheckout(copy, { hasHistory: false });
-  cpSync(new URL("release/README.md", import.meta.url), join(copy, "README.md"));
+  cpSync(new URL("./README.md", import.meta.url), join(copy, "README.md"));
   return copy;
 }
 

@@ -5,18 +5,18 @@
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "@std/cli/parse-args";
 import { copy } from "@std/fs/copy";
-import { cliPage } from "./docs_site/cli_page.ts";
-import { HOME } from "./docs_site/home.ts";
-import { fitIn } from "./docs_site/type_reference.ts";
-import { openApiDocument } from "../server/openapi/document.ts";
-import { referencePage } from "../server/openapi/reference_page.ts";
-import { GROUPS, pageOf, titleOf } from "./docs_site/pages.ts";
-import { anchorOf } from "./tidy/doc_links.ts";
-import { serveFolder } from "./page/static_folder.ts";
-import { systemHost } from "../server/host/system_host.ts";
-import { runOrThrow } from "./run.ts";
+import { cliPage } from "./cli_page.ts";
+import { HOME } from "./home.ts";
+import { fitIn } from "./type_reference.ts";
+import { openApiDocument } from "../../server/openapi/document.ts";
+import { referencePage } from "../../server/openapi/reference_page.ts";
+import { GROUPS, pageOf, titleOf } from "./pages.ts";
+import { anchorOf } from "../tidy/doc_links.ts";
+import { serveFolder } from "../page/static_folder.ts";
+import { systemHost } from "../../server/host/system_host.ts";
+import { runOrThrow } from "../run.ts";
 
-const ROOT = fileURLToPath(new URL("../", import.meta.url));
+const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const HELP = `The documents as a static site
 
 Usage: deno task docs [--build] [--port N]

@@ -2,14 +2,14 @@
 // `deno task stress mutants --help`.
 
 import { parseArgs } from "@std/cli/parse-args";
-import { Copy } from "./mutants/copy.ts";
-import { FAMILIES } from "./mutants/families.ts";
-import { kill, type Verdict } from "./mutants/kill.ts";
-import type { Mutant } from "./mutants/mutant.ts";
-import { choose, tenthOf } from "./mutants/choice.ts";
-import { lineOf, markdownOf } from "./mutants/report.ts";
-import { readFlags, usageError } from "./usage_error.ts";
-import { parseInteger } from "./whole_number.ts";
+import { Copy } from "./copy.ts";
+import { FAMILIES } from "./families.ts";
+import { kill, type Verdict } from "./kill.ts";
+import type { Mutant } from "./mutant.ts";
+import { choose, tenthOf } from "./choice.ts";
+import { lineOf, markdownOf } from "./report.ts";
+import { readFlags, usageError } from "../usage_error.ts";
+import { parseInteger } from "../whole_number.ts";
 
 const TASK = "stress mutants";
 
@@ -66,7 +66,7 @@ async function killAll(mutants: readonly Mutant[]): Promise<boolean> {
 
 /** Writes the results to a page under dist/. */
 async function write(verdicts: readonly Verdict[]): Promise<void> {
-  const path = new URL("../dist/mutants.md", import.meta.url);
+  const path = new URL("../../dist/mutants.md", import.meta.url);
   await Deno.mkdir(new URL(".", path), { recursive: true });
   await Deno.writeTextFile(path, markdownOf(FAMILIES, verdicts));
   console.log("The results are in dist/mutants.md");
