@@ -2,7 +2,7 @@
 
 import { parseArgs } from "@std/cli/parse-args";
 import { run } from "../tools/run.ts";
-import { Site } from "../tests/support/harness/site.ts";
+import { InProcessCluster } from "../tests/support/harness/in_process_cluster.ts";
 import { TemporaryDirectory } from "../tests/support/harness/temporary_directory.ts";
 import { applicationRows, CHECK_SHAPES, SHAPES } from "./compare/applications.ts";
 import { buildCommit, hasCommit, LAST_RELEASE } from "./compare/baseline.ts";
@@ -80,7 +80,7 @@ const flags = parseArgs(Deno.args, {
 /** One table: the clusters that it takes, and its measurements. */
 interface Question {
   readonly setup: Setup;
-  readonly rows: (field: Field, site: Site) => AsyncGenerator<Row>;
+  readonly rows: (field: Field, site: InProcessCluster) => AsyncGenerator<Row>;
 }
 
 const STORES: readonly Question[] = [
@@ -145,7 +145,7 @@ async function bench(): Promise<number> {
   const onStep = (what: string) =>
     console.error(`${new Date().toISOString().slice(11, 19)} ${what}`);
   const quota = scale.keys > KEYS_WITHIN_QUOTA ? [`--quota-bytes=${scale.keys * 512}`] : [];
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const tables: Table[] = [];
   let exitCode = 0;
   for (const { setup, rows: rowsOf } of questions) {

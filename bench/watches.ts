@@ -7,7 +7,7 @@ import { typeOf } from "../server/etcd/protocol/message_type.ts";
 import { METHODS } from "../server/etcd/protocol/methods.ts";
 import { decode } from "../server/etcd/protocol/protobuf.ts";
 import { PREFIX_BYTES } from "../server/listener/grpc.ts";
-import { Site } from "../tests/support/harness/site.ts";
+import { InProcessCluster } from "../tests/support/harness/in_process_cluster.ts";
 import { startEtcd } from "./compare/etcd_system.ts";
 import { callOf } from "./compare/grpc.ts";
 import { startRaftKv } from "./compare/raftkv_system.ts";
@@ -69,7 +69,7 @@ class WatchStream implements Disposable {
 
 const figures: Record<string, Record<string, number>> = {};
 for (const start of [startRaftKv, startEtcd]) {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   await using system = await start({ ...PLAIN, site });
   for (const [row, figure] of Object.entries(await measure(await system.leader()))) {
     (figures[row] ??= {})[system.name] = Math.round(figure);

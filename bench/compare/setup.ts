@@ -1,6 +1,6 @@
 // The ways in which the clusters of a comparison are deployed.
 
-import type { Site } from "../../tests/support/harness/site.ts";
+import type { InProcessCluster } from "../../tests/support/harness/in_process_cluster.ts";
 
 /** The security and the network of all clusters of a table. */
 export interface Setup {
@@ -59,5 +59,5 @@ export const SETUPS: readonly Setup[] = [DEPLOYED, PLAIN, {
 /** All that a cluster needs to start. */
 export interface Deployment extends Setup {
   /** The certificates, the secret and the root token. */
-  readonly site: Site;
+  readonly site: InProcessCluster;
 }

@@ -3,7 +3,7 @@
 import { USER_ADDRESSES } from "./clients/virtual_user.ts";
 import type { Happening } from "./plan.ts";
 import type { Machine } from "./site/machine.ts";
-import type { Site } from "./site/site.ts";
+import type { VirtualCluster } from "./site/virtual_cluster.ts";
 import type { Dice } from "./world/dice.ts";
 import { CAPACITY_BYTES, type OperationKind } from "./world/drive.ts";
 import { DRIFT_MAX } from "./world/hardware_clock.ts";
@@ -13,7 +13,7 @@ import { Socket } from "./world/socket.ts";
 /** A class of faults. */
 export interface Fault extends Happening {
   /** Causes one fault at a machine, or with that machine in it, and resolves at its end. */
-  cause(site: Site, target: Target): Promise<void>;
+  cause(site: VirtualCluster, target: Target): Promise<void>;
 }
 
 /** The choices of one fault. */
@@ -275,7 +275,7 @@ export const FAULTS: readonly Fault[] = [
 
 /** Draws a fault of these classes, and causes it. The leader is hit more often than others. */
 export async function causeFault(
-  site: Site,
+  site: VirtualCluster,
   { faults, dice }: { readonly faults: readonly Fault[]; readonly dice: Dice },
 ): Promise<void> {
   await site.turn();
@@ -288,19 +288,22 @@ export async function causeFault(
   await fault.cause(site, { machine, durationMs, dice });
 }
 
-function oneOrAll({ machines }: Site, { machine, dice }: Target): readonly Machine[] {
+function oneOrAll({ machines }: VirtualCluster, { machine, dice }: Target): readonly Machine[] {
   return dice.chance(0.25) ? [...machines] : [machine];
 }
 
 /** Sometimes restarts a node, so that a fault also meets its stop and its start. */
-async function maybeRestart(site: Site, { machine, dice }: Target): Promise<void> {
+async function maybeRestart(site: VirtualCluster, { machine, dice }: Target): Promise<void> {
   if (!dice.chance(0.3)) return;
   await machine.stop();
   await site.startAfter(machine, 0);
 }
 
 /** Waits until about the time at which a machine finishes a write, since little happens between writes. */
-async function nextWrite(site: Site, { machine, dice }: Omit<Target, "durationMs">): Promise<void> {
+async function nextWrite(
+  site: VirtualCluster,
+  { machine, dice }: Omit<Target, "durationMs">,
+): Promise<void> {
   const { world, plan } = site;
   await nextOperation(site, machine);
   await world.sleep(dice.between(0, 2 * (plan.syncMs + plan.latencyMs)));
@@ -308,13 +311,13 @@ async function nextWrite(site: Site, { machine, dice }: Omit<Target, "durationMs
 }
 
 /** Waits until a machine changes its disk, or has been idle for a while. */
-async function nextOperation({ world }: Site, { drive }: Machine): Promise<void> {
+async function nextOperation({ world }: VirtualCluster, { drive }: Machine): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   drive.onChange = resolve;
   await Promise.race([promise, world.sleep(WRITE_WAIT_MS_MAX)]);
 }
 
-function drawCut(site: Site, { machine, dice }: Target): Cut {
+function drawCut(site: VirtualCluster, { machine, dice }: Target): Cut {
   const others = [...site.machines]
     .filter((each) => each !== machine)
     .map(({ address }) => address);

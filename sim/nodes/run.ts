@@ -23,7 +23,7 @@ import { SLOW_READERS } from "./operator/slow_readers.ts";
 import { SMALLER_HOSTS } from "./operator/smaller_hosts.ts";
 import { drawPlan, type Happening, type Plan } from "./plan.ts";
 import { GUARDED_STORE, STORE } from "./site/application.ts";
-import { Site } from "./site/site.ts";
+import { VirtualCluster } from "./site/virtual_cluster.ts";
 import { reportOf, type RunOptions, Storm } from "./storm.ts";
 import { World } from "./world/world.ts";
 
@@ -68,7 +68,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   const world = new World(seed);
   world.trace.onLine = options.onLine ?? null;
   const application = plan.faults.includes("access") ? GUARDED_STORE : STORE;
-  const run = new Run(new Site(world, plan, application));
+  const run = new Run(new VirtualCluster(world, plan, application));
   await world.run(() => run.carryOut());
   return reportOf(world, { seed, plan, answered: run.answered });
 }
@@ -76,12 +76,12 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
 class Run {
   /** The number of requests that have succeeded. */
   answered = 0;
-  readonly #site: Site;
+  readonly #site: VirtualCluster;
   readonly #world: World;
   readonly #storm: Storm;
   readonly #residents: Residents;
 
-  constructor(site: Site) {
+  constructor(site: VirtualCluster) {
     this.#site = site;
     this.#world = site.world;
     this.#storm = new Storm(site, PROCEDURES);

@@ -7,7 +7,7 @@ import { causeFault, FAULTS } from "./faults.ts";
 import { grow } from "./operator/members.ts";
 import { type Job, Operator, type Procedure } from "./operator/operator.ts";
 import { describePlan, type Happening, type Plan } from "./plan.ts";
-import type { Site } from "./site/site.ts";
+import type { VirtualCluster } from "./site/virtual_cluster.ts";
 import type { Dice } from "./world/dice.ts";
 import type { World } from "./world/world.ts";
 
@@ -60,11 +60,11 @@ export function reportOf(
 /** The storms of one site, and their operator. */
 export class Storm {
   readonly operator: Operator;
-  readonly #site: Site;
+  readonly #site: VirtualCluster;
   readonly #world: World;
   readonly #procedures: readonly Procedure[];
 
-  constructor(site: Site, procedures: readonly Procedure[]) {
+  constructor(site: VirtualCluster, procedures: readonly Procedure[]) {
     this.operator = new Operator(site);
     this.#site = site;
     this.#world = site.world;

@@ -7,7 +7,7 @@ import { startRaftKv } from "../../bench/compare/raftkv_system.ts";
 import { APPLICATIONS } from "../../bench/compare/setup.ts";
 import { CHECKOUT } from "../support/harness/checkout.ts";
 import { run } from "../../tools/run.ts";
-import { Site } from "../support/harness/site.ts";
+import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { needs, slow } from "../support/needs.ts";
 
 const FOLDER = `${CHECKOUT}/bench`;
@@ -29,7 +29,7 @@ slow.test("Every benchmark loads, and has help", async () => {
 });
 
 needs(ETCD).test("The loads of documents reach RaftKV by both protocols, and etcd", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const shapes = SHAPES.slice(-2).map((shape) => ({ ...shape, warmUpRequests: 1 }));
   const rows = await Array.fromAsync(applicationRows({
     starts: [startRaftKv, startEtcd].map((start) => () => start({ ...APPLICATIONS, site })),

@@ -3,7 +3,7 @@
 import { assertEquals, assertLess, assertMatch } from "@std/assert";
 import { type Client, put } from "@raftkv/client";
 import { openRemote } from "../support/harness/open_deno_kv.ts";
-import { outcomeOf, Site } from "../support/harness/site.ts";
+import { InProcessCluster, outcomeOf } from "../support/harness/in_process_cluster.ts";
 import { raftkv } from "./fake_surroundings.ts";
 import { withNode } from "./in_process_node.ts";
 
@@ -95,7 +95,7 @@ Deno.test("du and search list more than a page, the past, and keys that could mi
   }));
 
 Deno.test("a token gets the sizes of what it may read, and of nothing else", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
   await root.txn().then(put("own/a", 1), put("own/b", 2), put("other/secret", 3)).commit();
   const env = { RAFTKV_ENDPOINTS: node.url, RAFTKV_TOKEN: token };

@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { run } from "@raftkv/cli";
 import { saysRefused } from "../../cli/failures.ts";
-import { Site } from "../support/harness/site.ts";
+import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { until } from "../support/harness/until.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
@@ -73,7 +73,7 @@ Deno.test("restore takes the name of the cluster under both flags", () =>
 
 Deno.test("an unknown issuer is reported without retries, unless another endpoint works", () =>
   withNode(async ({ command, env }) => {
-    await using site = new Site();
+    await using site = new InProcessCluster();
     const { url } = await site.start(site.tls);
     for (
       const line of [
@@ -106,7 +106,7 @@ Deno.test("a node whose port is taken leaves no directory", async () => {
 });
 
 Deno.test("the directory of a cluster takes no further nodes, and is not that of a node", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const data = site.path("cluster");
   const node = await site.start({ data: `${data}/n1` });
   await site.connect(node).put("a", 1);
@@ -136,7 +136,7 @@ Deno.test("del takes several keys, and prefixes that are not empty", () =>
 
 Deno.test("a new member may be named without a scheme", async () => {
   using ports = new Ports();
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { host } = new URL((await site.start()).url);
   const { stdout, stderr } = await raftkv([
     "member",

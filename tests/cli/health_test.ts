@@ -6,7 +6,7 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { RaftKV } from "@raftkv/embed";
-import { Site } from "../support/harness/site.ts";
+import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { until } from "../support/harness/until.ts";
 import { Hosts, IDS } from "../server/membership/hosts.ts";
 import { raftkv } from "./fake_surroundings.ts";
@@ -31,7 +31,7 @@ Deno.test("health does not say ok while the memory quota is full, and fails if a
 });
 
 Deno.test("health lists a node's findings, which need a token and fail it only with a flag", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.tls, ...site.closed });
   const health = (...flags: string[]) =>
     raftkv(["health", "--node", url, "--cacert", site.path("ca.crt"), ...flags]);

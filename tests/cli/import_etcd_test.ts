@@ -7,7 +7,7 @@ import { commandFailureOf } from "../../cli/commands/etcd/target.ts";
 import type { CommandFailure } from "../../cli/failures.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { Program } from "../support/harness/program.ts";
-import { Site } from "../support/harness/site.ts";
+import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { shortened } from "../server/etcd/differential/comparable.ts";
 import { outputOf } from "../server/etcd/programs/output.ts";
 import { ALL_KEYS, type EtcdClient, prefix, revisionOf } from "../support/etcd/client.ts";
@@ -46,7 +46,7 @@ async function contentsOf(etcd: EtcdClient): Promise<unknown> {
 }
 
 /** Two nodes, and the command line that imports one into the other. */
-async function twoNodes(site: Site, owned: DisposableStack) {
+async function twoNodes(site: InProcessCluster, owned: DisposableStack) {
   const [from, to] = await Promise.all(
     ["a", "b"].map((id) => site.start({ id, data: ":memory:" })),
   );
@@ -57,7 +57,7 @@ async function twoNodes(site: Site, owned: DisposableStack) {
 }
 
 Deno.test("an import copies keys, leases and the order of locks, above the source's revision", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   using owned = new DisposableStack();
   const { source, target, args } = await twoNodes(site, owned);
   const revision = revisionOf(await source.call("range", { key: "any" }));
@@ -86,7 +86,7 @@ Deno.test("an import copies keys, leases and the order of locks, above the sourc
 });
 
 Deno.test("an import reads one revision, skips ended leases, and tells of later writes", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   using owned = new DisposableStack();
   const { source, target, args } = await twoNodes(site, owned);
   const { stdout, stderr } = await duringImport([...args, "--json"], async () => {
@@ -121,7 +121,7 @@ async function duringImport(args: string[], work: (context: FakeSurroundings) =>
 }
 
 Deno.test("an import that cannot go on says why, and what it has stored", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   using owned = new DisposableStack();
   const { source, target, args } = await twoNodes(site, owned);
   const stopped = await duringImport(args, (context) => Promise.resolve(context.stop("interrupt")));
@@ -170,7 +170,7 @@ Deno.test("wrong arguments for an import of etcd are refused", async () => {
 
 needs(ETCD).test("etcd is recognized by its URL, and pages adapt to large values", async () => {
   await using servers = await Servers.start({ isEtcd: true, size: 1 });
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   using source = new Gateway(servers.urls[0]!);
   using target = new Gateway(node.url);
@@ -196,7 +196,7 @@ needs(ETCD, ETCDCTL).test("an import passes TLS and the users of both stores", a
     const flags = [`--endpoints=${url}`, `--cacert=${ca}`, `--cert=${cert}`, `--key=${key}`];
     await outputOf(new Program(ETCDCTL, [...flags, "--command-timeout=60s", ...line.split(" ")]));
   }
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ ...site.closed, ...site.tls });
   const cluster = `--node ${node.url} --cacert ${site.path("ca.crt")}`;
   const root = `--token-file ${site.path("root.token")}`;

@@ -5,7 +5,7 @@ import { type Client, connect } from "@raftkv/client";
 import { type DenoKv, openKv } from "@raftkv/denokv";
 import { type QueueMessage, type QueueStore, retryFailed } from "@raftkv/denokv/queues/internal";
 import { queueStoreOf } from "../../cli/commands/queue/store.ts";
-import { Site } from "../support/harness/site.ts";
+import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { until } from "../support/harness/until.ts";
 import { drain, failAll, listen } from "../support/failed_messages.ts";
 import { type Given, raftkv, type Ran } from "./fake_surroundings.ts";
@@ -168,7 +168,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
 };
 
 Deno.test("raftkv queue", async (test) => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.closed, data: ":memory:" });
   const options = { endpoints: [url], token: site.root, timeoutMs: 60_000 };
   await using client = connect(options);
@@ -201,7 +201,7 @@ Deno.test("raftkv queue", async (test) => {
 });
 
 Deno.test("a full store refuses a retry, keeps its message, and lets it be discarded", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start({ data: ":memory:", "quota-bytes": `${2 ** 20}` });
   await using kv = await openKv({ endpoints: [url], timeoutMs: 60_000 });
   const client = site.connect({ url });

@@ -3,7 +3,7 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { findingsOf } from "@raftkv/core/api/findings";
 import { listScheduled } from "@raftkv/server/backup-files";
-import { Site } from "../support/harness/site.ts";
+import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { until } from "../support/harness/until.ts";
 import { Hosts, IDS } from "../server/membership/hosts.ts";
@@ -99,7 +99,7 @@ Deno.test("a rollback takes the backups of its own store, then those of the one 
   }));
 
 Deno.test("the remedies of an empty store beside backups restore the data and end the findings", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const flags = { "backup-dir": site.path("backups"), "backup-interval-ms": "1000" };
   const start = async (data: string) => {
     const node = await site.start({ ...flags, data: site.path(data) });

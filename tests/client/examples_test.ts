@@ -6,7 +6,7 @@ import { openKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
 import * as z from "zod";
 import { blocksOf, isFragment } from "../support/harness/code_blocks.ts";
-import { outcomeOf } from "../support/harness/site.ts";
+import { outcomeOf } from "../support/harness/in_process_cluster.ts";
 import { readTree } from "../../tools/tidy/tree.ts";
 
 const EXAMPLES = blocksOf(readTree(new URL("../../client/", import.meta.url))).filter(isFragment);

@@ -4,7 +4,7 @@ import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/
 import { type Client, connect, KvError } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
 import { hasShape } from "../../client/http/response_checks.ts";
-import { outcomeOf, Site } from "../support/harness/site.ts";
+import { InProcessCluster, outcomeOf } from "../support/harness/in_process_cluster.ts";
 
 async function useEachMethod(kv: Client): Promise<void> {
   await kv.auth.configure({ audit: true });
@@ -32,20 +32,20 @@ async function useEachMethod(kv: Client): Promise<void> {
 
 for (const [way, options] of [["a WebSocket", {}], ["HTTP", { webSocket: false }]] as const) {
   Deno.test(`a client browses the store and operates a node over ${way}`, async () => {
-    await using site = new Site();
+    await using site = new InProcessCluster();
     await using kv = connect({ endpoints: [(await site.start()).url], ...options });
     await useEachMethod(kv);
   });
 }
 
 Deno.test("an embedded store browses itself and operates its node", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   await using kv = await RaftKV.open({ directory: site.path("embedded") });
   await useEachMethod(kv);
 });
 
 Deno.test("every request keeps the path of its endpoint", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start();
   const endpoint = "http://localhost/apps/store";
   const urls: string[] = [];

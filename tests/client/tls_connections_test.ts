@@ -4,7 +4,7 @@ import { assertEquals } from "@std/assert";
 import type { ConnectOptions } from "@raftkv/client";
 import { clientTransport } from "../../cli/connect/client_transport.ts";
 import { Program } from "../support/harness/program.ts";
-import { Site } from "../support/harness/site.ts";
+import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { until } from "../support/harness/until.ts";
 
 /** Passes connections on to a node, like a firewall that can forget them. */
@@ -60,7 +60,7 @@ const TRANSPORTS: Readonly<Record<string, (ca: string) => Partial<ConnectOptions
 
 for (const [name, transport] of Object.entries(TRANSPORTS)) {
   Deno.test(`${name} replaces a connection that has become silent`, async () => {
-    await using site = new Site();
+    await using site = new InProcessCluster();
     using firewall = new Firewall(await site.start({ ...site.tls, data: ":memory:" }));
     const kv = site.connect(firewall, { ...transport(site.read("ca.crt")), webSocket: false });
     await kv.put("a", 1);
@@ -80,7 +80,7 @@ const TRUSTING_PROGRAM = `
   console.log((await until("a response", () => kv.get("a", { timeoutMs: 1_000 }))).value);`;
 
 Deno.test("a client with the runtime's CAs replaces a connection that has become silent", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   using firewall = new Firewall(await site.start({ ...site.tls, data: ":memory:" }));
   const written = Promise.withResolvers<string>();
   await using program = new Program(Deno.execPath(), ["eval", TRUSTING_PROGRAM, firewall.url], {
@@ -95,7 +95,7 @@ Deno.test("a client with the runtime's CAs replaces a connection that has become
 });
 
 Deno.test("watches that nobody reads block no other watch of their client", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ ...site.tls, data: ":memory:" });
   const kv = site.connect(node, { tls: { ca: site.read("ca.crt") }, webSocket: false });
   const { revision } = await kv.put("large", 0);

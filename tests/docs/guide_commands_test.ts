@@ -8,7 +8,7 @@ import { read, readBlocks } from "../support/harness/checkout.ts";
 import { blocksOf } from "../support/harness/code_blocks.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { Program } from "../support/harness/program.ts";
-import { Site } from "../support/harness/site.ts";
+import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { until } from "../support/harness/until.ts";
 import { readTree } from "../../tools/tidy/tree.ts";
 import { ETCD, ETCDCTL, Servers } from "../support/etcd/servers.ts";
@@ -131,7 +131,7 @@ async function run(stage: DocumentsStage, ...lines: readonly string[]): Promise<
 async function useEtcdctl(stage: DocumentsStage): Promise<void> {
   assertEquals(await run(stage, textOf(HERE.etcdctl)), "OK\n");
 
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.closed, ...site.tls });
   const operator =
     `export RAFTKV_ENDPOINTS=${url} RAFTKV_CACERT=pki/ca.crt RAFTKV_TOKEN=${site.root}`;
@@ -269,7 +269,7 @@ async function writePlayground(stage: DocumentsStage): Promise<void> {
 
 /** A node of another store takes the place of Deno's server, whose protocol it speaks. */
 async function moveDenoKv(stage: DocumentsStage): Promise<void> {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start(site.closed);
   await using server = await openKv({ endpoints: [url], token: site.root });
   await using cluster = await openKv({ endpoints: stage.env.RAFTKV_ENDPOINTS.split(",") });

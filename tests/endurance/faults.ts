@@ -3,12 +3,12 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { ServedNode } from "../support/harness/served_node.ts";
 import type { Draw } from "../../sim/nodes/workloads/draw.ts";
-import type { Site } from "./site/site.ts";
+import type { EnduranceCluster } from "./site/endurance_cluster.ts";
 
 /** Harms nodes for a while, and ends the harm. */
 export type Fault = (
   victims: readonly ServedNode[],
-  context: { readonly site: Site; readonly draw: Draw },
+  context: { readonly site: EnduranceCluster; readonly draw: Draw },
 ) => Promise<void>;
 
 /** All faults by name. Their lengths lie on both sides of the election timeout. */
@@ -45,7 +45,10 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
 };
 
 /** Chooses the leader most often, else a follower, a majority or all. */
-export async function drawVictims(site: Site, draw: Draw): Promise<readonly ServedNode[]> {
+export async function drawVictims(
+  site: EnduranceCluster,
+  draw: Draw,
+): Promise<readonly ServedNode[]> {
   const { node: leader } = await site.leader();
   const follower = draw.pick(site.members.filter((node) => node !== leader));
   return draw.pick([[leader], [leader], [leader], [follower], [leader, follower], site.members]);

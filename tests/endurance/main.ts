@@ -4,7 +4,7 @@ import { existsSync } from "@std/fs/exists";
 import { Journal } from "./journal.ts";
 import { Rounds } from "./rounds.ts";
 import { Installation } from "./site/installation.ts";
-import { Site } from "./site/site.ts";
+import { EnduranceCluster } from "./site/endurance_cluster.ts";
 
 /** The settings of a run. */
 export interface RunPlan {
@@ -28,7 +28,7 @@ addEventListener("unhandledrejection", (event) => {
 
 let round = 0;
 {
-  await using site = new Site(new Installation(checkout, directory), journal);
+  await using site = new EnduranceCluster(new Installation(checkout, directory), journal);
   const run = async () => {
     const rounds = new Rounds(site, { seed, journal, messages });
     await rounds.start();

@@ -23,7 +23,7 @@ import { drive } from "./drive.ts";
 import { drawVictims, FAULTS } from "./faults.ts";
 import type { Journal } from "./journal.ts";
 import type { ProcessContext } from "./site/installation.ts";
-import type { Site } from "./site/site.ts";
+import type { EnduranceCluster } from "./site/endurance_cluster.ts";
 import { BUILT_IN_DENO_KV } from "./workloads/built_in_deno_kv.ts";
 import { COMMAND_LINE } from "./workloads/command_line.ts";
 import { ETCD } from "./workloads/etcd.ts";
@@ -52,7 +52,7 @@ type Running = Workload<ProcessContext> & { readonly name: string; readonly scen
 
 /** The rounds of one run, on one store. */
 export class Rounds {
-  readonly #site: Site;
+  readonly #site: EnduranceCluster;
   readonly #journal: Journal;
   readonly #draw: Draw;
   readonly #ledger = new Ledger(Date.now);
@@ -61,7 +61,7 @@ export class Rounds {
   #specialists: Specialists<User> | undefined;
 
   constructor(
-    site: Site,
+    site: EnduranceCluster,
     { seed, journal, messages }: {
       readonly seed: number;
       readonly journal: Journal;

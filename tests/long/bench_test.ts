@@ -12,7 +12,7 @@ import { KUBERNETES, PLAIN, SETUPS } from "../../bench/compare/setup.ts";
 import { clusterRows, memoryRows } from "../../bench/compare/suite.ts";
 import { CHECKOUT } from "../support/harness/checkout.ts";
 import { run } from "../../tools/run.ts";
-import { Site } from "../support/harness/site.ts";
+import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { needs, slow } from "../support/needs.ts";
 
@@ -24,7 +24,7 @@ const SYSTEMS = [
 
 for (const { name, start, programs, count } of SYSTEMS) {
   needs(...programs).test(`The bench measures ${name} from end to end`, async () => {
-    await using site = new Site();
+    await using site = new InProcessCluster();
     const scale = {
       rounds: 1,
       seconds: 1,
@@ -51,7 +51,7 @@ for (const { name, start, programs, count } of SYSTEMS) {
 }
 
 needs(ETCD).test("The bench measures the commands, and the calls of Kubernetes", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const scale = { rounds: 1, seconds: 1, kills: 1, memory: 0, idle: 1, imported: 1_000, keys: 0 };
   const fieldOf = (setup: typeof PLAIN) => ({
     starts: [startRaftKv, startEtcd].map((start) => () => start({ ...setup, site })),

@@ -3,10 +3,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { LIMITS } from "@raftkv/core";
 import { openKv } from "@raftkv/denokv";
-import { Site } from "../support/harness/site.ts";
+import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 
 Deno.test("a client reads the largest replies and the events of the largest values", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start();
   const client = site.connect(node, { timeoutMs: 60_000 });
   await using database = await openKv({ endpoints: [node.url], timeoutMs: 60_000 });

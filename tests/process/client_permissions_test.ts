@@ -4,17 +4,21 @@ import { assertEquals } from "@std/assert";
 import { Cluster } from "../support/harness/cluster.ts";
 import { CHECKOUT } from "../support/harness/checkout.ts";
 import { runOrThrow } from "../../tools/run.ts";
-import { Site } from "../support/harness/site.ts";
+import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 
 /** Runs a script with a command of Deno, and returns its output. */
-function runScript(site: Site, args: readonly string[], script: string): Promise<string> {
+function runScript(
+  site: InProcessCluster,
+  args: readonly string[],
+  script: string,
+): Promise<string> {
   Deno.writeTextFileSync(site.path("script.ts"), script);
   const flags = ["--quiet", "--no-check", "--config", `${CHECKOUT}deno.json`];
   return runOrThrow(Deno.execPath(), [...args, ...flags, site.path("script.ts")]);
 }
 
 Deno.test("a client learns only the members that it may reach without a prompt", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   await using cluster = await Cluster.start();
   const [given, permitted] = cluster.urls.map((url) => new URL(url));
   const printed = await runScript(
@@ -29,7 +33,7 @@ Deno.test("a client learns only the members that it may reach without a prompt",
 });
 
 Deno.test("tests that share a client pass the sanitizer without access to the environment", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start();
   await runScript(
     site,

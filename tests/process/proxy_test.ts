@@ -6,7 +6,7 @@ import { Ports } from "../support/harness/ports.ts";
 import { Program } from "../support/harness/program.ts";
 import { task } from "./raftkv.ts";
 import { MAIN } from "../support/harness/served_node.ts";
-import { Site } from "../support/harness/site.ts";
+import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { until } from "../support/harness/until.ts";
 
 /** A proxy that refuses every request with a response of its own. */
@@ -77,7 +77,7 @@ Deno.test("what a proxy keeps from other machines is told with its name and the 
 
 Deno.test("the clients reach this machine past the proxy, even if they may not read its variable", async () => {
   await using proxy = new Proxy();
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start();
   const script = `
     import { connect } from "@raftkv/client";

@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
 import { ByteBudget, SMALL_REQUEST_BYTES } from "../../server/flow/byte_budget.ts";
-import { Site } from "../support/harness/site.ts";
+import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { until } from "../support/harness/until.ts";
 import { takeAllWindows } from "./flow/take_windows.ts";
 import { ManualClock } from "../support/host.ts";
@@ -20,7 +20,7 @@ const FILLING = Array.from({ length: 20 }, (_, txn) => ({
 }));
 
 Deno.test("a cheap write overtakes the costly ones of another socket, but not of its own", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start();
   await site.connect({ url }).put("a", 0);
   await using busy = await connect(url);
@@ -46,7 +46,7 @@ Deno.test("a cheap write overtakes the costly ones of another socket, but not of
 });
 
 Deno.test("a large request without a valid token is refused before it is validated", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node: { url }, token } = await site.withTenant();
   const body = "x".repeat(SMALL_REQUEST_BYTES + 1);
   for (const [given, status] of [["", 401], ["unknown", 401], [token, 400]] as const) {

@@ -6,13 +6,13 @@ import { listEntries } from "../clients/native_client.ts";
 import type { Entry } from "../clients/store_client.ts";
 import type { Job } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
-import type { Site } from "../site/site.ts";
+import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { WRITTEN_ONCE } from "../workloads/numbers.ts";
 import type { World } from "../world/world.ts";
 import { SERVING_MS_MAX } from "./serving.ts";
 
 /** Waits until all members have the same revision and membership, with just these members as voters. */
-export async function checkAgreement(site: Site): Promise<void> {
+export async function checkAgreement(site: VirtualCluster): Promise<void> {
   const members = [...site.members];
   const voters = members.map(({ nodeId }) => nodeId).sort().join();
   const agree = () => {

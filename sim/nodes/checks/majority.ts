@@ -3,7 +3,7 @@
 import { type Configuration, isVoter } from "@raftkv/core/raft";
 import type { Operator } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
-import type { Site } from "../site/site.ts";
+import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import type { Dice } from "../world/dice.ts";
 import type { Cut } from "../world/network.ts";
 import { probe, SERVING_MS_MAX } from "./serving.ts";
@@ -46,7 +46,7 @@ export async function checkMajority(operator: Operator, dice: Dice): Promise<voi
 }
 
 /** Returns voters of which none can be left out; null if the operator has stopped too many. */
-function drawMajority({ machines, store }: Site, dice: Dice): Machine[] | null {
+function drawMajority({ machines, store }: VirtualCluster, dice: Dice): Machine[] | null {
   const { committed } = store.configurations;
   const isListed = ({ nodeId }: Machine) => committed.members.some(({ id }) => id === nodeId);
   // Two members cannot link if neither has the address of the other.

@@ -8,7 +8,7 @@ import { Failure } from "../clients/store_client.ts";
 import { isAboutTwoStores, runHealth, saysToStop } from "../operator/health.ts";
 import { type Operator, orFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
-import type { Site } from "../site/site.ts";
+import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { allServe, SERVING_MS_MAX } from "./serving.ts";
 
 /** A stray node, and the members beside it. */
@@ -88,7 +88,10 @@ export async function checkNewClient(
 const READ_PAUSE_MS = 100;
 
 /** Whether a node is the sole voter of an empty store, where the members dial their founder. */
-function isEmptiedFounder({ store }: Site, { run, url, configuration }: Machine): boolean {
+function isEmptiedFounder(
+  { store }: VirtualCluster,
+  { run, url, configuration }: Machine,
+): boolean {
   if (!run?.status || run.status.lastIndex >= RESTORED_INDEX_MIN) return false;
   return configuration!.voters.length === 1 && url === store.soleFounderUrl &&
     store.configurations.committed.members.some((member) => member.url === url);

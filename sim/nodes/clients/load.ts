@@ -3,7 +3,7 @@
 import type { Job } from "../operator/operator.ts";
 import type { Happening } from "../plan.ts";
 import type { Rule } from "../rules.ts";
-import type { Site } from "../site/site.ts";
+import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import type { Load } from "../storm.ts";
 import { Ledger } from "../workloads/checkers/ledger.ts";
 import {
@@ -62,7 +62,7 @@ export class VirtualLoad implements Load {
   readonly ledger: Ledger;
   /** The number of steps that have succeeded. */
   answered = 0;
-  readonly #site: Site;
+  readonly #site: VirtualCluster;
   readonly #name: string;
   readonly #dice: Dice;
   readonly #workloads: readonly Running[];
@@ -74,7 +74,7 @@ export class VirtualLoad implements Load {
   #userCount = 0;
 
   /** @param name A word that no other load of the run has. */
-  constructor(site: Site, name: string) {
+  constructor(site: VirtualCluster, name: string) {
     const { world, plan: { faults } } = site;
     this.#site = site;
     this.#name = name;

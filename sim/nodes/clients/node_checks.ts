@@ -4,7 +4,7 @@
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import type { Machine } from "../site/machine.ts";
 import type { NodeRun } from "../site/node_run.ts";
-import type { Site } from "../site/site.ts";
+import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { check, isFailure } from "../workloads/checkers/failures.ts";
 import type { Count, Program, StoreClient } from "./store_client.ts";
 
@@ -16,7 +16,7 @@ export interface Destination {
 
 /** The program of a client. */
 export interface Caller {
-  readonly site: Site;
+  readonly site: VirtualCluster;
   readonly name: string;
   readonly program: Program;
   /** Whether all its requests go to its first endpoint. */
@@ -24,13 +24,13 @@ export interface Caller {
 }
 
 /** Returns the node at the first endpoint of a program, if it serves now. */
-export function destinationOf(site: Site, program: Program): Destination | null {
+export function destinationOf(site: VirtualCluster, program: Program): Destination | null {
   const machine = machineOf(site, program);
   return machine?.run?.node ? { machine, run: machine.run } : null;
 }
 
 /** Whether a node has been up since a request began, and is a member that nobody stops. */
-export function hasStayedUp({ store }: Site, { machine, run }: Destination): boolean {
+export function hasStayedUp({ store }: VirtualCluster, { machine, run }: Destination): boolean {
   return machine.run === run && !run.isStopping && !store.dismissed.has(machine.nodeId) &&
     machine.expectedErrors.length === 0 && !machine.isStray;
 }
@@ -134,7 +134,7 @@ function pastCheckOf({ site, program, isPinned }: Caller): (revision: number) =>
   };
 }
 
-function machineOf({ machines }: Site, { endpoints }: Program): Machine | undefined {
+function machineOf({ machines }: VirtualCluster, { endpoints }: Program): Machine | undefined {
   return [...machines].find(({ url }) => url === endpoints[0]);
 }
 

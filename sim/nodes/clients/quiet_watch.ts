@@ -2,7 +2,7 @@
 // compacts. It resumes on any node as Go's client does: after its last response, or at its creation.
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
-import type { Site } from "../site/site.ts";
+import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { check } from "../workloads/checkers/failures.ts";
 import type { Ledger } from "../workloads/checkers/ledger.ts";
 import { WatchChecker } from "../workloads/checkers/watch_checker.ts";
@@ -24,7 +24,7 @@ interface Keys {
 
 /** Follows some keys through compactions and restarts. After a cancellation it begins with other keys. */
 export class QuietWatch {
-  readonly #site: Site;
+  readonly #site: VirtualCluster;
   readonly #program: Program;
   readonly #ledger: Ledger;
   #keys: Keys;
@@ -36,7 +36,7 @@ export class QuietWatch {
   #isDraining = false;
   #destination: Destination | null = null;
 
-  constructor(site: Site, { program, ledger }: { program: Program; ledger: Ledger }) {
+  constructor(site: VirtualCluster, { program, ledger }: { program: Program; ledger: Ledger }) {
     this.#site = site;
     this.#program = program;
     this.#ledger = ledger;

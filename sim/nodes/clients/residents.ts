@@ -6,7 +6,7 @@ import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { type Operator, orFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { NodeRun } from "../site/node_run.ts";
-import type { Site } from "../site/site.ts";
+import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { Process } from "../world/process.ts";
 import { connectOptionsOf } from "./native_client.ts";
 import { Failure, type Program } from "./store_client.ts";
@@ -36,7 +36,7 @@ export class Residents {
   /** Whether a disaster lasts. They then write more often, as they do beside a stray node. */
   isBusy = false;
   readonly #operator: Operator;
-  readonly #site: Site;
+  readonly #site: VirtualCluster;
   readonly #present = new Map<string, Resident>();
   /** The time since which each leader has had its quorum, without any fault. */
   readonly #steadyMs = new WeakMap<NodeRun, number>();

@@ -2,7 +2,7 @@
 
 import { AssertionError } from "@std/assert";
 import type { Rule } from "../rules.ts";
-import type { Site } from "../site/site.ts";
+import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { BrokenRule, isExpected, isFailure } from "../workloads/checkers/failures.ts";
 import { Draw } from "../workloads/draw.ts";
 import { PROTOCOLS, User } from "../workloads/user.ts";
@@ -30,9 +30,9 @@ export const USER_ADDRESSES: readonly string[] = ["10.1.0.1", "10.1.0.2", "10.1.
  * stray node, and dies if a node that it has reached turns out to be one. residents.ts meets those nodes.
  */
 class LoyalProcess extends Process {
-  readonly #site: Site;
+  readonly #site: VirtualCluster;
 
-  constructor(site: Site, address: string) {
+  constructor(site: VirtualCluster, address: string) {
     super(site.world, address);
     this.#site = site;
   }
@@ -48,7 +48,7 @@ export class VirtualUser extends User {
   readonly name: string;
   readonly program: Program;
 
-  constructor(site: Site, options: VirtualUserOptions) {
+  constructor(site: VirtualCluster, options: VirtualUserOptions) {
     const { world, network } = site;
     const { protocol, discover, endpoints } = options;
     const dice = world.diceFor(options.name);
@@ -83,7 +83,7 @@ export class VirtualUser extends User {
 
 /** Ends the run for an error of a program, unless a fault that has begun explains it. */
 export function judgeError(
-  { world, begun }: Site,
+  { world, begun }: VirtualCluster,
   error: unknown,
   { who, rule }: { readonly who: string; readonly rule: Rule },
 ): void {

@@ -10,7 +10,7 @@ import { type PlainClient, plainClientOf } from "../clients/plain_client.ts";
 import { Failure, type Program } from "../clients/store_client.ts";
 import type { Happening } from "../plan.ts";
 import type { Machine } from "../site/machine.ts";
-import type { Site } from "../site/site.ts";
+import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import type { Dice } from "../world/dice.ts";
 import { Process } from "../world/process.ts";
 
@@ -32,7 +32,7 @@ export interface Backup {
 
 /** The state that all procedures share. */
 export class Operator {
-  readonly site: Site;
+  readonly site: VirtualCluster;
   /** The procedures in progress. */
   readonly jobs = new Set<Job>();
   /** The backups of the present store that were saved by command. */
@@ -48,7 +48,7 @@ export class Operator {
   readonly #dice: Dice;
   #count = 0;
 
-  constructor(site: Site) {
+  constructor(site: VirtualCluster) {
     this.site = site;
     this.#process = new Process(site.world, "10.2.0.1");
     this.#commands = new Process(site.world, this.#process.address);
@@ -111,7 +111,7 @@ export type Purpose = "restart" | "lose" | "remove";
 export class Job {
   readonly name: string;
   readonly operator: Operator;
-  readonly site: Site;
+  readonly site: VirtualCluster;
   readonly dice: Dice;
   /** The machines that no other job may touch. */
   readonly machines = new Map<Machine, Purpose>();

@@ -4,7 +4,7 @@
 import { LIMITS } from "@raftkv/core";
 import { Failure } from "../clients/store_client.ts";
 import type { Machine } from "../site/machine.ts";
-import { QUOTA_BYTES } from "../site/site.ts";
+import { QUOTA_BYTES } from "../site/virtual_cluster.ts";
 import { type Job, orFailure, type Procedure } from "./operator.ts";
 import { joinFlags, loseData, shutDown } from "./repair.ts";
 

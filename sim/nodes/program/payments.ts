@@ -8,7 +8,7 @@ import { Failure } from "../clients/store_client.ts";
 import { orFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { NodeRun } from "../site/node_run.ts";
-import type { Site } from "../site/site.ts";
+import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import type { Load } from "../storm.ts";
 import { UNAVAILABLE } from "../workloads/checkers/failures.ts";
 import type { Dice } from "../world/dice.ts";
@@ -33,7 +33,7 @@ export class Payments implements Load {
   answered = 0;
   /** Whether some payments are refunds. Then there are no queries, which would see the lost state. */
   hasRefunds = false;
-  readonly #site: Site;
+  readonly #site: VirtualCluster;
   readonly #program: BankProgram;
   readonly #name: string;
   readonly #dice: Dice;
@@ -41,7 +41,7 @@ export class Payments implements Load {
   #lastAcknowledged: string | null = null;
   #isRacing = false;
 
-  constructor(site: Site, program: BankProgram, name: string) {
+  constructor(site: VirtualCluster, program: BankProgram, name: string) {
     this.#site = site;
     this.#program = program;
     this.#name = name;

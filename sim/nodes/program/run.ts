@@ -13,7 +13,7 @@ import type { Job } from "../operator/operator.ts";
 import { shutDown } from "../operator/repair.ts";
 import { restoreAll } from "../operator/restore.ts";
 import { drawPlan, type Happening, type Plan } from "../plan.ts";
-import { Site } from "../site/site.ts";
+import { VirtualCluster } from "../site/virtual_cluster.ts";
 import { reportOf, type RunOptions, Storm } from "../storm.ts";
 import { World } from "../world/world.ts";
 import { type Books, receiptsOf } from "./bank.ts";
@@ -57,7 +57,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   const world = new World(seed);
   world.trace.onLine = options.onLine ?? null;
   const program = new BankProgram(world, world.diceFor("release").pick([1, 1, 1, 2])!);
-  const run = new Run(new Site(world, plan, program), program);
+  const run = new Run(new VirtualCluster(world, plan, program), program);
   await world.run(() => run.carryOut());
   return reportOf(world, { seed, plan, answered: run.answered });
 }
@@ -65,11 +65,11 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
 class Run {
   /** The number of calls that have succeeded. */
   answered = 0;
-  readonly #site: Site;
+  readonly #site: VirtualCluster;
   readonly #program: BankProgram;
   readonly #storm: Storm;
 
-  constructor(site: Site, program: BankProgram) {
+  constructor(site: VirtualCluster, program: BankProgram) {
     this.#site = site;
     this.#program = program;
     // The operator may not have heard yet that a removal has taken effect.

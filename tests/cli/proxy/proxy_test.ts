@@ -7,7 +7,7 @@ import { type FailureCode, FAILURES } from "@raftkv/core/api";
 import { RaftKV } from "@raftkv/embed";
 import { ClientPool, CLIENTS_KEPT } from "../../../cli/commands/proxy/client_pool.ts";
 import { failureResponse, Forwarder } from "../../../cli/commands/proxy/forwarder.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { FakeSurroundings, raftkv } from "../fake_surroundings.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import { until } from "../../support/harness/until.ts";
@@ -111,7 +111,7 @@ Deno.test("a write that outlasts the stop is reported as in doubt", async () => 
 });
 
 Deno.test("the program's token reaches the node over TLS, and that of the environment does not", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.closed, ...site.tls });
   const ca = site.files.write("authority.pem", site.certificates("client").ca);
   await using proxy = await runProxy(["--node", url, "--cacert", ca], { RAFTKV_TOKEN: site.root });

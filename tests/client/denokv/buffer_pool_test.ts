@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { decodeValue, type Encoded, encodeValue } from "../../../client/denokv/value_codec.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 
 const { buffer: POOL } = new TextEncoder().encode("password--shown-password");
 const VIEW = new Uint8Array(POOL, 8, 8);
@@ -53,7 +53,7 @@ Deno.test("a value keeps its circles, and the buffers that it holds as a whole",
 });
 
 Deno.test("the client of the store writes only the bytes of a view", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const kv = site.connect(await site.start({ data: ":memory:" }));
   await kv.put("bytes", Buffer.from(POOL, 8, 8));
   await kv.put("nested", { image: Buffer.from(POOL, 8, 8) });

@@ -6,7 +6,7 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import fc from "fast-check";
 import { decodeKey, encodeKey } from "@raftkv/denokv/key";
 import { KvError, KvU64, openKv, RaftKV } from "../../../mod.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { compareDatabases, KEY_PART } from "../../server/kv_connect/differential.ts";
@@ -196,7 +196,7 @@ Deno.test("a write whose response is lost counts once", async () => {
 });
 
 Deno.test("token and certificates work, and wrong options are refused", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.closed, ...site.tls });
   const options = { ...PATIENT, endpoints: [url], tls: site.certificates("client") };
   await using kv = await openKv({ ...options, token: site.root });

@@ -5,7 +5,7 @@ import { ConfigError, loadNodeConfig, type NodeEvent } from "@raftkv/server";
 import { createAuthority, issue, type KeyPair } from "../../../cli/commands/certs/x509.ts";
 import { Credentials } from "../../../server/auth/credentials.ts";
 import { CertificateChain } from "../../../server/config/certificate_check.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { ask } from "../../deploy/ask.ts";
 import { shell } from "../../deploy/namespaces.ts";
@@ -16,7 +16,7 @@ const DAY_MS = 86_400_000;
 const MEMBER = { isServer: true, isClient: true, url: "https://localhost:8001" };
 
 /** Returns the credentials of a member of three, and its events. */
-function memberOf(site: Site) {
+function memberOf(site: InProcessCluster) {
   const cluster = "n1=https://localhost:1,n2=https://localhost:2,n3=https://localhost:3";
   const flags = { ...site.tls, cluster, "secret-file": site.path("secret") };
   const events: NodeEvent[] = [];
@@ -30,7 +30,7 @@ function memberOf(site: Site) {
   };
 }
 
-function install(site: Site, { cert, key }: KeyPair): void {
+function install(site: InProcessCluster, { cert, key }: KeyPair): void {
   site.files.write("n1.crt", cert);
   site.files.write("n1.key", key);
 }
@@ -41,7 +41,7 @@ function reasonsIn(events: NodeEvent[]): string {
 }
 
 Deno.test("a node keeps its certificate, and names the cause, if peers would refuse the renewal", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { credentials, events } = memberOf(site);
   using _ = credentials;
   const { certificates } = credentials;
@@ -66,7 +66,7 @@ Deno.test("a node keeps its certificate, and names the cause, if peers would ref
 });
 
 Deno.test("a node that starts with a faulty certificate or secret warns once, and takes corrected ones", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const [sound, secret] = [site.certificates("n1"), site.read("secret")];
   install(site, issue(site.read("ca.key"), { name: "n1", hosts: ["localhost"], days: -0.5 }));
   site.files.write("secret", `${secret} \n`);
@@ -102,7 +102,7 @@ Deno.test("names match as in a handshake, and dates count for the whole chain", 
 });
 
 Deno.test("a node starts with as many CAs as a handshake can carry, and not with a reversed chain", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const ca = `${site.read("ca.crt")}\n`;
   const count = Math.floor((4 / 3 * 65_536 - site.read("n1.crt").length - 1) / ca.length);
   const withCas = (n: number) => ({ ...site.tls, "tls-ca": site.files.write("cas", ca.repeat(n)) });
@@ -118,7 +118,7 @@ Deno.test("a node starts with as many CAs as a handshake can carry, and not with
 });
 
 Deno.test("a node tells a client why it refuses its certificate", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.tls, "tls-mode": "mutual" });
   const expired = issue(site.read("ca.key"), { name: "shop", hosts: [], days: -0.5 });
   using client = Deno.createHttpClient({ caCerts: [site.read("ca.crt")], ...expired });
@@ -128,7 +128,7 @@ Deno.test("a node tells a client why it refuses its certificate", async () => {
 needs("openssl").test(
   "certificates of another program are judged as a handshake judges them",
   async () => {
-    await using site = new Site();
+    await using site = new InProcessCluster();
     await shell(
       `make() {
       openssl req -new -newkey rsa:2048 -nodes -keyout $1.key -subj /CN=$1 |
@@ -171,7 +171,7 @@ basicConstraints=critical,CA:FALSE\\ncrlDistributionPoints=critical,URI:http://l
 needs("openssl").test(
   "the check finds the valid path of a CA that was issued several times",
   async () => {
-    await using site = new Site();
+    await using site = new InProcessCluster();
     await shell(
       `sign() { openssl x509 -req -extfile <(echo "$1") "\${@:2}"; }
     for name in former root leaf; do

@@ -4,13 +4,13 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { certificateCredential, commonNameOf } from "@raftkv/core/kv";
 import { issue } from "../../../cli/commands/certs/x509.ts";
 import { GrpcClient } from "../../support/harness/grpc_client.ts";
-import { outcomeOf, Site } from "../../support/harness/site.ts";
+import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 
 const statusOf = (call: Promise<unknown>) => call.then(() => "ok", ({ message }) => message);
 
 Deno.test("a bound certificate has its roles on every interface, until it is revoked", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ ...site.tls, ...site.closed });
   const tls = site.certificates("client");
   const root = site.connect(node, { tls, token: site.root });
@@ -40,14 +40,14 @@ Deno.test("a bound certificate has its roles on every interface, until it is rev
 });
 
 Deno.test("only a certificate that the node's CA has signed stands for its name", async () => {
-  await using site = new Site();
-  await using other = new Site();
+  await using site = new InProcessCluster();
+  await using other = new InProcessCluster();
   const node = await site.start({ ...site.tls, ...site.closed });
   const ca = site.read("ca.crt");
   const root = site.connect(node, { tls: { ca }, token: site.root });
   const [commonName, days] = ["system:Zoë 100%", 1];
   await root.auth.bindCertificate("zoe", { roles: ["root"], commonName });
-  const signed = (by: Site, more = {}) => ({
+  const signed = (by: InProcessCluster, more = {}) => ({
     tls: { ca, ...issue(by.read("ca.key"), { name: commonName, hosts: [], days, ...more }) },
   });
   const cases = [
@@ -71,7 +71,7 @@ Deno.test("only a certificate that the node's CA has signed stands for its name"
 });
 
 Deno.test("no certificate is bound while a member may go back to a release that ignores it", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ "cluster-version-max": "3" });
   const { auth } = site.connect(node);
   await auth.createToken("a", { roles: [] });
@@ -87,7 +87,7 @@ Deno.test("no certificate is bound while a member may go back to a release that 
 });
 
 Deno.test("raftkv token binds a certificate, and a backup keeps the binding", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const env: Record<string, string> = {
     RAFTKV_ENDPOINTS: (await site.start({ ...site.tls, ...site.closed })).url,
     RAFTKV_CACERT: site.path("ca.crt"),
@@ -112,7 +112,7 @@ Deno.test("raftkv token binds a certificate, and a backup keeps the binding", as
 });
 
 Deno.test("a user of etcd is a token: its name, and its secret as the password", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
   await using grpc = new GrpcClient(node.url);
   const login = (name: string, password: string) => grpc.call("authenticate", { name, password });
@@ -138,7 +138,7 @@ Deno.test("a user of etcd is a token: its name, and its secret as the password",
 });
 
 Deno.test("an open cluster tells etcd's clients that they need no login", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   await using grpc = new GrpcClient((await site.start()).url);
   assertEquals(
     await statusOf(grpc.call("authenticate", { name: "a", password: "b" })),
@@ -149,7 +149,7 @@ Deno.test("an open cluster tells etcd's clients that they need no login", async 
 });
 
 Deno.test("a call on a connection without the required certificate learns what is missing", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.tls, "tls-mode": "mutual" });
   await using grpc = new GrpcClient(url, { ca: site.read("ca.crt") });
   assertMatch(await statusOf(grpc.call("healthCheck", {})), /^16 .*needs a client certificate/);

@@ -8,7 +8,7 @@ import { Cluster } from "../../support/harness/cluster.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import { MAIN, type ServedNode } from "../../support/harness/served_node.ts";
 import { until } from "../../support/harness/until.ts";
-import { outcomeOf, Site } from "../../support/harness/site.ts";
+import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { needs } from "../../support/needs.ts";
 
 function membersOn({ numbers }: Ports) {
@@ -22,7 +22,7 @@ function membersOn({ numbers }: Ports) {
 
 Deno.test("every node knows a token, and its revocation, as soon as that is acknowledged", async () => {
   using ports = new Ports();
-  await using site = new Site();
+  await using site = new InProcessCluster();
   // The root token of one member closes all.
   const nodes = await Promise.all(
     membersOn(ports).map((flags, at) => site.start({ ...flags, ...at === 0 ? site.closed : {} })),
@@ -52,7 +52,7 @@ Deno.test("every node knows a token, and its revocation, as soon as that is ackn
 
 Deno.test("a node that restarts without a leader does not show its snapshot from before the tokens", async () => {
   using ports = new Ports();
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const members = membersOn(ports);
   const nodes = await Promise.all(members.map((flags) => site.start(flags)));
   const first = nodes[0]!;
@@ -76,7 +76,7 @@ Deno.test("a node that restarts without a leader does not show its snapshot from
 });
 
 Deno.test("a node joins a closed cluster by its secret, and by nothing else", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const tls = { ...site.tls, "tls-mode": "mutual" };
   const first = await site.start({ ...tls, ...site.closed });
   const options = { tls: site.certificates("client"), token: site.root };

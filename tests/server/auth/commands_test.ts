@@ -6,7 +6,7 @@ import { spendBudget } from "../../support/spent_budget.ts";
 import { AuditLog } from "../../../server/auth/audit_log.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
 /** A prompt with variables. */
@@ -26,7 +26,7 @@ class Shell {
 }
 
 Deno.test("one line closes a cluster, and its backup is closed by the same tokens", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const shell = new Shell();
   shell.env.RAFTKV_ENDPOINTS = (await site.start()).url;
   const root = await shell.ok("auth enable");
@@ -63,7 +63,7 @@ Deno.test("a forgotten prefix grants nothing", async () => {
 });
 
 Deno.test("the program of a lock has the fencing token, and raftkv in it the access token", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const env = { RAFTKV_ENDPOINTS: (await site.start(site.closed)).url, RAFTKV_TOKEN: site.root };
   const { code } = await raftkv(["lock", "l", "--", "program"], {
     env,
@@ -76,7 +76,7 @@ Deno.test("the program of a lock has the fencing token, and raftkv in it the acc
 });
 
 Deno.test("lock does not report success if the cluster does not confirm the release", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
   await root.auth.putRole("own", { read: ["raftkv/locks/"], write: ["raftkv/locks/"] });
   const { code, stderr } = await raftkv(["lock", "l", "--ttl", "1h", "--", "program"], {
@@ -87,7 +87,7 @@ Deno.test("lock does not report success if the cluster does not confirm the rele
 });
 
 Deno.test("the audit has each change once, also after a restart, and no value or secret", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node, token } = await site.withTenant();
   const shell = new Shell();
   Object.assign(shell.env, { RAFTKV_ENDPOINTS: node.url, RAFTKV_TOKEN: site.root });
@@ -197,7 +197,7 @@ Deno.test("certs keeps what exists, renews on request, and writes nothing for a 
 });
 
 Deno.test("the command line takes an authority and a client certificate, and says which it lacks", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.tls, "tls-mode": "mutual" });
   const shell = new Shell();
   shell.env.RAFTKV_ENDPOINTS = new URL(url).host;

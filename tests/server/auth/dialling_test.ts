@@ -4,7 +4,7 @@ import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { EtcdClient } from "@raftkv/server/etcd-client";
 import { dialWs } from "@raftkv/transport";
 import { Program } from "../../support/harness/program.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { needs } from "../../support/needs.ts";
 import { OpenSsl } from "./matrix/openssl.ts";
@@ -17,7 +17,7 @@ function dial(url: string, ca: string): Promise<string> {
 }
 
 Deno.test("a malformed certificate after the server's own does not end the process", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { ca, cert, key } = site.certificates("n1");
   const junk = "-----BEGIN CERTIFICATE-----\nMAMCAQE=\n-----END CERTIFICATE-----\n";
   await using server = await MockServer.start({ cert: `${cert}\n${junk}`, key });
@@ -25,8 +25,8 @@ Deno.test("a malformed certificate after the server's own does not end the proce
 });
 
 Deno.test("an import sends nothing to an etcd of another CA, and names the flag", async () => {
-  await using site = new Site();
-  await using other = new Site();
+  await using site = new InProcessCluster();
+  await using other = new InProcessCluster();
   const { url } = await site.start();
   await using server = await MockServer.start(other.certificates("n1"));
   const heard = await server.hears(async () => {
@@ -41,7 +41,7 @@ Deno.test("an import sends nothing to an etcd of another CA, and names the flag"
 });
 
 Deno.test("the time limit of a call to etcd covers a handshake that stalls", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   using silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   for (const tls of [{ ca: site.read("ca.crt") }, {}]) {
     const options = { tls, timeoutMs: 50, signal: new AbortController().signal };
@@ -51,7 +51,11 @@ Deno.test("the time limit of a call to etcd covers a handshake that stalls", asy
 });
 
 /** Runs a link and a call of etcd without a CA file, in a process that trusts one more CA by default. */
-async function dialByDefault(site: Site, url: string, { ca = "", ...own }): Promise<string> {
+async function dialByDefault(
+  site: InProcessCluster,
+  url: string,
+  { ca = "", ...own },
+): Promise<string> {
   const script = `
     import { dialWs } from "${import.meta.resolve("@raftkv/transport")}";
     import { EtcdClient } from "${import.meta.resolve("@raftkv/server/etcd-client")}";
@@ -71,7 +75,7 @@ async function dialByDefault(site: Site, url: string, { ca = "", ...own }): Prom
 }
 
 needs("openssl").test("without a CA file, the runtime's CAs decide, by signatures", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.tls, "tls-mode": "optional" });
   for (const own of [{ ca: site.read("ca.crt") }, site.certificates("n1")]) {
     assertMatch(await dialByDefault(site, url, own), /^link\n.*0.*\n$/);

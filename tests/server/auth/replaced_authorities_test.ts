@@ -12,15 +12,15 @@ import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { PeerSockets } from "../../../server/node/peer_sockets.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import { ok } from "../../support/harness/raw_http.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { slow } from "../../support/needs.ts";
 
 /** A port with the certificate of the first site, which trusts all. Its WebSockets echo. */
-function portOf(sites: readonly [Site, ...Site[]]) {
+function portOf(sites: readonly [InProcessCluster, ...InProcessCluster[]]) {
   const [site] = sites;
   const file = (name: string) => ({ path: site.path(name), source: name });
-  const write = (all: readonly Site[]) =>
+  const write = (all: readonly InProcessCluster[]) =>
     site.files.write("cas", all.map((each) => each.read("ca.crt")).join("\n"));
   write(sites);
   const credentials = new Credentials({
@@ -44,7 +44,7 @@ function portOf(sites: readonly [Site, ...Site[]]) {
   return {
     port: listener.port,
     sockets,
-    trust(...all: Site[]) {
+    trust(...all: InProcessCluster[]) {
       write(all);
       credentials.reload();
     },
@@ -100,12 +100,12 @@ async function untilEnded({ ended }: Open, what: string): Promise<void> {
 }
 
 Deno.test("the removal of a CA ends the connections of its clients and peers, and no others", async () => {
-  await using site = new Site();
-  await using other = new Site();
+  await using site = new InProcessCluster();
+  await using other = new InProcessCluster();
   await using node = portOf([site, other]);
   const pairs = [];
   for (const [name, open] of Object.entries(PROTOCOLS)) {
-    const openAs = (owner: Site) =>
+    const openAs = (owner: InProcessCluster) =>
       open(node.port, { ...owner.certificates("n1"), ca: site.read("ca.crt") });
     const [kept, removed] = [await openAs(site), await openAs(other)];
     assert(await isServed(kept) && await isServed(removed), name);
@@ -119,9 +119,9 @@ Deno.test("the removal of a CA ends the connections of its clients and peers, an
 });
 
 Deno.test("the removal of a CA ends a link that the node has dialled, or is dialling", async () => {
-  await using site = new Site();
-  await using other = new Site();
-  await using third = new Site();
+  await using site = new InProcessCluster();
+  await using other = new InProcessCluster();
+  await using third = new InProcessCluster();
   await using node = portOf([site, other]);
   await using peer = portOf([other, site]);
   const dial = () => openOf(node.sockets.dial(`wss://localhost:${peer.port}${PEER_PATH}`));
@@ -137,11 +137,11 @@ Deno.test("the removal of a CA ends a link that the node has dialled, or is dial
 
 slow.test("the three steps that change the CA lose no link", async () => {
   using ports = new Ports();
-  await using site = new Site();
-  await using next = new Site();
+  await using site = new InProcessCluster();
+  await using next = new InProcessCluster();
   const ids = ["n1", "n2", "n3"];
   const cluster = ids.map((id, at) => `${id}=https://localhost:${ports.numbers[at]}`).join();
-  const install = (id: string, own: Site, trusted: Site[]) => {
+  const install = (id: string, own: InProcessCluster, trusted: InProcessCluster[]) => {
     const { cert, key } = own.certificates("n1");
     const replace = (name: string, text: string) =>
       Deno.renameSync(site.files.write("new", text), site.path(name));

@@ -7,7 +7,7 @@ import { type Route, ROUTES } from "../../../server/operations/routes.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { until } from "../../support/harness/until.ts";
-import { outcomeOf, Site } from "../../support/harness/site.ts";
+import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { needs } from "../../support/needs.ts";
 import { sampleRequest } from "../sample_requests.ts";
 
@@ -39,7 +39,7 @@ async function namesServed(
 const PUBLIC = ["health", "livez", "readyz"];
 
 Deno.test("every route but the probes needs a token, and what the store keeps of one is none", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node, token } = await site.withTenant();
   for (const wrong of [undefined, "rkv_wrong", hashOf(token), VOUCHED.root, site.read("secret")]) {
     assertEquals(await namesServed(node.url, wrong, /^401/), PUBLIC);
@@ -48,7 +48,7 @@ Deno.test("every route but the probes needs a token, and what the store keeps of
 });
 
 Deno.test("no response tells a caller without a right whether a key exists", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
   const answers = () =>
     Promise.all(
@@ -63,7 +63,7 @@ Deno.test("no response tells a caller without a right whether a key exists", asy
 
 for (const [way, options] of [["WebSockets", {}], ["HTTP", { webSocket: false }]] as const) {
   Deno.test(`a client does what its role allows, and no more, over ${way}`, async () => {
-    await using site = new Site();
+    await using site = new InProcessCluster();
     const { node, root, token } = await site.withTenant();
     const kv = site.connect(node, { token, ...options });
     const lease = await root.lease({ ttl: 600 });
@@ -88,7 +88,7 @@ for (const [way, options] of [["WebSockets", {}], ["HTTP", { webSocket: false }]
   });
 
   Deno.test(`a watch ends with its right, and gets no later event, over ${way}`, async () => {
-    await using site = new Site();
+    await using site = new InProcessCluster();
     const { node, root, token } = await site.withTenant();
     const kv = site.connect(node, { token, ...options });
     const ends = {
@@ -107,7 +107,7 @@ for (const [way, options] of [["WebSockets", {}], ["HTTP", { webSocket: false }]
 }
 
 Deno.test("a watch ends when its token expires, or the file of the root token changes", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node, root } = await site.withTenant();
   const { token } = await root.auth.createToken("short", { roles: ["own"], ttl: 1 });
   const ends = [site.connect(node, { token }), root].map((kv) =>
@@ -119,7 +119,7 @@ Deno.test("a watch ends when its token expires, or the file of the root token ch
 });
 
 Deno.test("wrong requests about tokens and roles change nothing", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { root: { auth } } = await site.withTenant();
   const state = () => Promise.all([auth.roles(), auth.tokens(), auth.status()]);
   const before = await state();
@@ -155,14 +155,14 @@ Deno.test("wrong requests about tokens and roles change nothing", async () => {
 });
 
 Deno.test("an open node ignores the token of a proxy, and does not lock everybody out", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const kv = site.connect(await site.start(), { token: "of-a-proxy", webSocket: false });
   assertEquals(await outcomeOf(kv.auth.configure({ enabled: true })), "permission_denied");
   assertEquals(await outcomeOf(kv.put("a", 1)), "ok");
 });
 
 needs("chromium").test("the page asks for a token, and offers only what that allows", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
   await root.put("own/a", 1);
   await using page = await BrowserPage.open(`${node.url}/`);

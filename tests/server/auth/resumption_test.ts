@@ -1,7 +1,7 @@
 // Clients that resume their TLS sessions, as most do.
 
 import { assertEquals } from "@std/assert";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { shell } from "../../deploy/namespaces.ts";
 import { needs } from "../../support/needs.ts";
@@ -10,7 +10,10 @@ import { needs } from "../../support/needs.ts";
 const SECOND_HELLO = "-groups X448:P-256";
 
 /** A client of Deno, which resumes its session on each further connection. */
-function clientOf(site: Site, { cert, key }: { readonly cert: string; readonly key: string }) {
+function clientOf(
+  site: InProcessCluster,
+  { cert, key }: { readonly cert: string; readonly key: string },
+) {
   const caCerts = [site.read("ca.crt")];
   return Deno.createHttpClient({ caCerts, cert, key, poolMaxIdlePerHost: 0 });
 }
@@ -28,9 +31,9 @@ async function statusesOf(url: string, client: Deno.HttpClient): Promise<number[
 /** Begins a session with one site's client certificate, and offers it with that of another. */
 async function resume(
   url: string,
-  { before, after, flags }: { before: Site; after: Site; flags: string },
+  { before, after, flags }: { before: InProcessCluster; after: InProcessCluster; flags: string },
 ): Promise<string> {
-  const request = ({ files }: Site, flag: string) =>
+  const request = ({ files }: InProcessCluster, flag: string) =>
     shell(
       `printf 'GET /kv HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n' |
       openssl s_client -connect ${new URL(url).host} ${flags} -ign_eof \
@@ -42,8 +45,8 @@ async function resume(
 }
 
 Deno.test("a certificate that was refused stays refused when its session is resumed", async () => {
-  await using site = new Site();
-  await using other = new Site();
+  await using site = new InProcessCluster();
+  await using other = new InProcessCluster();
   const { url } = await site.start({ ...site.tls, "tls-mode": "mutual" });
   using stranger = clientOf(site, other.certificates("client"));
   assertEquals(await statusesOf(url, stranger), [401, 401, 401]);
@@ -52,9 +55,9 @@ Deno.test("a certificate that was refused stays refused when its session is resu
 });
 
 Deno.test("a session outlasts a further CA, and ends with the removal of its own", async () => {
-  await using site = new Site();
-  await using other = new Site();
-  const trust = (...sites: Site[]) =>
+  await using site = new InProcessCluster();
+  await using other = new InProcessCluster();
+  const trust = (...sites: InProcessCluster[]) =>
     site.files.write("clients.crt", sites.map((each) => each.read("ca.crt")).join("\n"));
   const { url } = await site.start({ ...site.tls, "tls-ca": trust(other), "tls-mode": "mutual" });
   using client = clientOf(site, other.certificates("client"));
@@ -70,8 +73,8 @@ Deno.test("a session outlasts a further CA, and ends with the removal of its own
 needs("openssl").test(
   "a client whose session has a refused certificate may show its new one",
   async () => {
-    await using site = new Site();
-    await using former = new Site();
+    await using site = new InProcessCluster();
+    await using former = new InProcessCluster();
     const mutual = await site.start({ ...site.tls, "tls-mode": "mutual" });
     const lenient = await site.start({ ...site.tls, id: "n2" });
     const rows = [

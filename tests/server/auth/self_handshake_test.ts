@@ -1,7 +1,7 @@
 // A node tries its certificates in a handshake with itself.
 
 import { assertEquals, assertMatch } from "@std/assert";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { ask } from "../../deploy/ask.ts";
 import { shell } from "../../deploy/namespaces.ts";
@@ -21,14 +21,14 @@ const ISSUE = `
   make rare_curve ed448
   make long_salt ed25519 '-sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:max'`;
 
-async function startWith(site: Site, name: string, flags: Record<string, string> = {}) {
+async function startWith(site: InProcessCluster, name: string, flags: Record<string, string> = {}) {
   await shell(ISSUE, site.files.path);
   const own = site.files.write("own.pem", site.read(`${name}.pem`));
   return await site.start({ ...site.tls, "tls-cert": own, "tls-key": own, ...flags });
 }
 
 /** Replaces the node's file, and returns its decision. */
-async function renew(site: Site, name: string): Promise<string> {
+async function renew(site: InProcessCluster, name: string): Promise<string> {
   site.events.length = 0;
   Deno.renameSync(site.path(`${name}.pem`), site.path("own.pem"));
   const event = await until(name, () => site.events.find(({ kind }) => kind.endsWith("reloaded")));
@@ -38,7 +38,7 @@ async function renew(site: Site, name: string): Promise<string> {
 needs("openssl").test(
   "a node keeps certificates that work if no handshake can use the new ones",
   async () => {
-    await using site = new Site();
+    await using site = new InProcessCluster();
     const { url } = await startWith(site, "good");
     for (const name of ["short_key", "long_salt", "rare_curve"]) {
       assertMatch(await renew(site, name), /^A handshake of the node with itself fails/);
@@ -51,7 +51,7 @@ needs("openssl").test(
 needs("openssl").test(
   "a node that starts with such certificates warns, and takes any others",
   async () => {
-    await using site = new Site();
+    await using site = new InProcessCluster();
     await startWith(site, "long_salt", { advertise: "https://unreachable.invalid" });
     const warnings = () => site.events.filter((event) => event.kind === "faulty_credentials");
     assertMatch((await until("a warning", () => warnings()[0])).reason, /handshake/);
@@ -61,9 +61,9 @@ needs("openssl").test(
 );
 
 Deno.test("a single node needs no CA for its handshake", async () => {
-  await using site = new Site();
-  await using next = new Site();
-  const pemOf = (owner: Site) => `${owner.read("n1.crt")}\n${owner.read("n1.key")}`;
+  await using site = new InProcessCluster();
+  await using next = new InProcessCluster();
+  const pemOf = (owner: InProcessCluster) => `${owner.read("n1.crt")}\n${owner.read("n1.key")}`;
   const own = site.files.write("own.pem", pemOf(site));
   site.files.write("next.pem", pemOf(next));
   await site.start({ "tls-cert": own, "tls-key": own });

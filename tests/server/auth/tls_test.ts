@@ -12,7 +12,7 @@ import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { Program } from "../../support/harness/program.ts";
 import { until } from "../../support/harness/until.ts";
 import { ok, rawConnect, readAnswer } from "../../support/harness/raw_http.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { needs } from "../../support/needs.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
@@ -43,8 +43,8 @@ const MODES = {
 
 for (const [mode, { clients, peers }] of Object.entries(MODES)) {
   Deno.test(`the mode ${mode} admits the documented clients and peers`, async () => {
-    await using site = new Site();
-    await using other = new Site();
+    await using site = new InProcessCluster();
+    await using other = new InProcessCluster();
     const { host } = new URL((await site.start({ ...site.tls, "tls-mode": mode })).url);
     const expired = issue(site.read("ca.key"), { name: "n2", hosts: ["localhost"], days: -0.5 });
     // The first is without TLS.
@@ -72,7 +72,7 @@ for (const [mode, { clients, peers }] of Object.entries(MODES)) {
 }
 
 Deno.test("HTTP/1.1, WebSockets and HTTP/2 carry large values over TLS", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start(site.tls);
   const tls = { ca: site.read("ca.crt") };
   const value = Array.from({ length: 70_000 }, (_, at) => at).join();
@@ -88,8 +88,8 @@ Deno.test("HTTP/1.1, WebSockets and HTTP/2 carry large values over TLS", async (
 });
 
 Deno.test("a node uses changed certificates, and keeps the old ones while the new do not fit", async () => {
-  await using site = new Site();
-  await using next = new Site();
+  await using site = new InProcessCluster();
+  await using next = new InProcessCluster();
   const { url } = await site.start(site.tls);
   site.files.write("n1.crt", next.read("n1.crt"));
   await until("the report", () => site.events.some(({ kind }) => kind === "not_reloaded"));
@@ -100,7 +100,7 @@ Deno.test("a node uses changed certificates, and keeps the old ones while the ne
 });
 
 Deno.test("wrong settings of TLS end the start, and name the setting", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const wrong: readonly (readonly [Record<string, string>, string])[] = [
     [{ "tls-mode": "mutual" }, "--tls-mode: TLS needs both"],
     [
@@ -119,7 +119,7 @@ Deno.test("wrong settings of TLS end the start, and name the setting", async () 
 });
 
 Deno.test("a stalled handshake, and a client that reads nothing, are let go", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const file = (name: string) => ({ path: site.path(name), source: name });
   using credentials = new Credentials({
     secret: null,
@@ -165,7 +165,7 @@ Deno.test("a stalled handshake, and a client that reads nothing, are let go", as
 });
 
 needs("node").test("the client takes certificates and a token in Node", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.tls, ...site.closed, "tls-mode": "mutual" });
   await using bundler = new Program(Deno.execPath(), [
     "bundle",

@@ -8,7 +8,7 @@ import { cpSync } from "node:fs";
 import type { ScheduledBackups } from "../../../server/backups/schedule.ts";
 import type { StoreView } from "../../../server/service/kv_service.ts";
 import { position } from "../../support/harness/raft_messages.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { BackupSite, FIRST, SECOND, Store } from "./backup_site.ts";
@@ -140,7 +140,7 @@ Deno.test("a backup that cannot be read stays, and the others rotate", async () 
 });
 
 Deno.test("a node on a cold copy finds the lost history by its snapshot, and the remedy ends that", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const scheduled = { "backup-dir": site.path("backups"), "backup-interval-ms": "1000" };
   const write = async (data: string, { keys = 1, isBackedUp = false } = {}) => {
     const node = await site.start({ data: site.path(data), ...isBackedUp && scheduled });

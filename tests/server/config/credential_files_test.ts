@@ -1,21 +1,21 @@
 import { assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
 import { readServerCertificates, type TlsFiles } from "@raftkv/server/credentials";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 
-function filesOf(site: Site): TlsFiles {
+function filesOf(site: InProcessCluster): TlsFiles {
   const file = (name: string) => ({ path: site.path(name), source: name });
   return { cert: file("client.crt"), key: file("client.key"), ca: file("ca.crt") };
 }
 
 Deno.test("certificates are not parsed again while their files are unchanged", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const files = filesOf(site);
   assertStrictEquals(readServerCertificates(files), readServerCertificates(files));
 });
 
 for (const name of ["client.crt", "client.key", "ca.crt"]) {
   Deno.test(`damage to ${name} alone is found at every read`, async () => {
-    await using site = new Site();
+    await using site = new InProcessCluster();
     const files = filesOf(site);
     const valid = readServerCertificates(files);
     const text = site.read(name);

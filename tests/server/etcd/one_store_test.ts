@@ -4,7 +4,7 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import type { Client } from "@raftkv/client";
 import { unescapeBytes } from "@raftkv/core/codec";
 import type { RunningNode } from "@raftkv/server";
-import { outcomeOf, Site } from "../../support/harness/site.ts";
+import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { ALL_KEYS, prefix, revisionOf } from "../../support/etcd/client.ts";
@@ -34,7 +34,7 @@ async function recordsOf(node: RunningNode, revision = 0) {
 }
 
 Deno.test("both APIs read each other's keys, history and leases", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   const kv = site.connect(node);
   using etcd = new Gateway(node.url);
@@ -63,7 +63,7 @@ Deno.test("both APIs read each other's keys, history and leases", async () => {
 });
 
 Deno.test("the watches of each API get the writes of the other", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   const kv = site.connect(node);
   using etcd = new Gateway(node.url);
@@ -84,7 +84,7 @@ Deno.test("the watches of each API get the writes of the other", async () => {
 });
 
 Deno.test("a role limits etcd's clients to its prefixes", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
   using etcd = new Gateway(node.url, { token });
   const denied = "etcdserver: permission denied";
@@ -103,7 +103,7 @@ Deno.test("a role limits etcd's clients to its prefixes", async () => {
 });
 
 Deno.test("a full quota refuses both APIs, and is etcd's alarm until keys are deleted", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ "data": ":memory:", "quota-bytes": `${2 ** 20}` });
   using etcd = new Gateway(node.url);
   const value = "v".repeat(100_000);
@@ -121,7 +121,7 @@ Deno.test("a full quota refuses both APIs, and is etcd's alarm until keys are de
 });
 
 Deno.test("etcd's larger keys, values and deletions pass restart, snapshot, backup and export", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   let node = await site.start();
   using etcd = new Gateway(node.url);
   await etcd.call("grant", { ID: LEASE, TTL: 600 });
@@ -158,7 +158,7 @@ Deno.test("etcd's larger keys, values and deletions pass restart, snapshot, back
 });
 
 Deno.test("each native reader shows keys that are too long for it, or not UTF-8", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start(site.closed);
   const kv = site.connect(node, { token: site.root }) as Client;
   using etcd = new Gateway(node.url, { token: site.root });

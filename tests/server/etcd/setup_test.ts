@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { concatBytes } from "@raftkv/core/bytes";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { Gateway } from "../../support/etcd/gateway.ts";
@@ -21,7 +21,7 @@ const TOO_LARGE = "etcdserver: request is too large";
 const RAISED = { "etcd-txn-ops-max": "1024", "etcd-request-bytes-max": "4000000" };
 
 Deno.test("the limits of operations and bytes are etcd's, until settings raise them", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   for (const [id, settings] of [["usual", {}], ["raised", RAISED]] as const) {
     using etcd = new Gateway((await site.start({ id, data: ":memory:", ...settings })).url);
     const requests = [putsOf(128), putsOf(129), putsOf(2, "x".repeat(1_000_000))];
@@ -34,7 +34,7 @@ Deno.test("the limits of operations and bytes are etcd's, until settings raise t
 });
 
 slow.test("the largest transaction reaches all members, and a larger entry is refused", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   using ports = new Ports();
   const hosts = ports.numbers.slice(0, 3).map((port) => `127.0.0.1:${port}`);
   const cluster = hosts.map((host, at) => `n${at + 1}=http://${host}`).join();
@@ -60,7 +60,7 @@ async function post(url: string, body = "{}", headers = {}) {
 }
 
 Deno.test("a body beyond the gateway's limit gets an error of etcd's form with that limit", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   const init = { method: "POST", body: " ".repeat(3_145_729) };
   for (const send of [fetch, node.handler()]) {
@@ -70,7 +70,7 @@ Deno.test("a body beyond the gateway's limit gets an error of etcd's form with t
 });
 
 Deno.test("the members need a token unless a setting opens them, which the refusal names", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const closed = await site.start({ ...site.closed, id: "closed" });
   const { text } = await post(`${closed.url}/v3/cluster/member/list`);
   assertMatch(text, /user name is empty.*--etcd-open-member-list on/);
@@ -82,7 +82,7 @@ Deno.test("the members need a token unless a setting opens them, which the refus
 });
 
 Deno.test("a tenant sees no lease of another, no list of all, and no backup", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
   using etcd = new Gateway(node.url, { token });
   for (const [key, code] of [["own/key", undefined], ["other/key", 7]] as const) {
@@ -96,7 +96,7 @@ Deno.test("a tenant sees no lease of another, no list of all, and no backup", as
 });
 
 Deno.test("etcd's snapshot is a backup in the size that its clients demand, which raftkv restores", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start();
   await site.connect(node).put("large", "x".repeat(300_000));
   assertEquals((await post(`${node.url}/v3/maintenance/defragment`)).status, 200);
@@ -129,7 +129,7 @@ async function get(url: string): Promise<[number, string]> {
 }
 
 Deno.test("probes take etcd's parameters and name each check", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ ...site.closed, data: ":memory:" });
   await site.connect(node, { token: site.root }).put("ready", true);
   const lines = "[+]data_corruption ok\n[+]serializable_read ok\n[+]linearizable_read ok\nok\n";
@@ -146,7 +146,7 @@ Deno.test("probes take etcd's parameters and name each check", async () => {
 });
 
 Deno.test("a node without a leader passes only the probes that need none", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   using ports = new Ports();
   const [listen = "", other] = ports.numbers.map((port) => `127.0.0.1:${port}`);
   const { url } = await site.start({ listen, cluster: `n1=http://${listen},n2=http://${other}` });

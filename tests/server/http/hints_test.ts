@@ -1,9 +1,9 @@
 import { assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
 import { KvError } from "@raftkv/client";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 
 Deno.test("a request that runs out of time learns the unit of a plain number", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start();
   const failureOf = async (timeout: string) => {
     const response = await fetch(`${node.url}/v1/kv/a?minRevision=99&timeout=${timeout}`);
@@ -15,7 +15,7 @@ Deno.test("a request that runs out of time learns the unit of a plain number", a
 });
 
 Deno.test("a program that signs in with its fencing token learns where the access token is", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start(site.closed);
   const failureOf = async (token: string) => {
     const error = await assertRejects(() => site.connect(node, { token }).get("a"), KvError);

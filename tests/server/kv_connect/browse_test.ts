@@ -4,10 +4,10 @@ import { assertEquals } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { printKey } from "@raftkv/core/deno-kv";
 import { openRemote } from "../../support/harness/open_deno_kv.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 
 Deno.test("a search finds what is shown of a key or value, and the keys below one that it names", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   using kv = await openRemote(node.url);
   await kv.set(["drinks", 1], { name: "Café noir", added: new Date(0) });
@@ -34,7 +34,7 @@ Deno.test("a search finds what is shown of a key or value, and the keys below on
 });
 
 Deno.test("a part that is a URL is one folder, unless the request names a delimiter", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   using kv = await openRemote(node.url);
   for (const key of [["https://a.test/x"], ["https://a.test/y", 1], ["https://a.test/y", 2]]) {

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { DENO_KV_PACKAGE, installLargePackage } from "../../support/harness/large_package.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { Program } from "../../support/harness/program.ts";
 import { openRemote } from "../../support/harness/open_deno_kv.ts";
 import { needs } from "../../support/needs.ts";
@@ -28,7 +28,7 @@ process.exit();`;
 needs("node").test(
   "over TLS and with a token, Node reads what Deno wrote, in each version of the protocol",
   async () => {
-    await using site = new Site();
+    await using site = new InProcessCluster();
     const node = await site.start({ ...site.tls, ...site.closed });
     const { auth } = site.connect(node, { token: site.root, tls: { ca: site.read("ca.crt") } });
     await auth.putRole("app", { read: ["deno/app/"], write: ["deno/app/"] });
@@ -77,7 +77,7 @@ console.log((await kv.get(["node"])).value[0]);
 process.exit();`;
 
 needs("node").test("Deno and Node read each other's dates, buffers and errors", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start({ data: ":memory:" });
   using kv = await openRemote(url);
   await kv.set(["deno"], [new Date(0), undefined, Uint8Array.of(1)]);

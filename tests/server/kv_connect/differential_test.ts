@@ -1,12 +1,12 @@
 // The cluster answers as Deno's local database does.
 
 import { assert } from "@std/assert";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { compareDatabases } from "./differential.ts";
 import { openRemote } from "../../support/harness/open_deno_kv.ts";
 
 Deno.test("random operations get the answers of Deno's local database", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start({ data: ":memory:" });
   for (let seed = 1; seed <= 4; seed++) {
     using reference = await Deno.openKv(":memory:");

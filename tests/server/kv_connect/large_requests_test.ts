@@ -20,7 +20,7 @@ import { Database } from "../../../server/kv_connect/database.ts";
 import { v8OfLargeJson } from "../../../server/kv_connect/v8_of_json.ts";
 import { commandOf } from "../../../server/kv_connect/write_command.ts";
 import { FakeService } from "../fake_service.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { spendBudget } from "../../support/spent_budget.ts";
 import { openRemote } from "../../support/harness/open_deno_kv.ts";
@@ -75,7 +75,7 @@ Deno.test("keys are translated once, and only until the write is too large", () 
 });
 
 Deno.test("the token is checked before a large body, and unknown fields are limited", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ ...site.closed, data: ":memory:" });
   const body = new Uint8Array(40_000).fill(0x78);
   for (const path of ["atomic_write", "dry_run", "snapshot_read", "watch"]) {
@@ -111,7 +111,7 @@ Deno.test("a write with every field at its most repetitions is decoded", () => {
 });
 
 Deno.test("a read that pauses shows one revision", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   using kv = await openRemote((await site.start({ data: ":memory:" })).url);
   const keys = Array.from({ length: 8 }, (_, at) => [at]);
   const setAll = (value: unknown) =>

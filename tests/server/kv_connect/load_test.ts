@@ -4,7 +4,7 @@ import { assert, assertEquals } from "@std/assert";
 import { once } from "node:events";
 import { connect } from "node:http2";
 import { SNAPSHOT_READ, WATCH } from "@raftkv/core/kv-connect";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { spendBudget } from "../../support/spent_budget.ts";
 import { openRemote } from "../../support/harness/open_deno_kv.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
@@ -12,7 +12,7 @@ import { systemHost } from "../../../server/host/system_host.ts";
 const LARGE = new Uint8Array(60_000);
 
 Deno.test("watches that nobody reads leave room for writes and lists", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   using kv = await openRemote((await site.start({ data: ":memory:" })).url);
   const readers = Array.from({ length: 4 }, () => kv.watch([["large"]]).getReader());
   await Promise.all(readers.map((reader) => reader.read()));
@@ -27,7 +27,7 @@ Deno.test("watches that nobody reads leave room for writes and lists", async () 
 });
 
 Deno.test("large lists that nobody reads delay no other list", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start({ data: ":memory:", "memory-bytes": "512MiB" });
   using kv = await openRemote(url);
   await Promise.all(Array.from({ length: 50 }, (_, at) => kv.set([at], LARGE)));
@@ -46,7 +46,7 @@ Deno.test("large lists that nobody reads delay no other list", async () => {
 });
 
 Deno.test("watches share the encoding of a large value, and many reads of it take several slices", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   await site.connect(node).put("deno/app/true", LARGE);
   const post = (path: string, body: Uint8Array) =>

@@ -3,7 +3,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { LIMITS } from "@raftkv/core";
 import { SessionPool } from "../../../server/kv_connect/session_pool.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { failOver } from "./failovers.ts";
 import { openRemote } from "../../support/harness/open_deno_kv.ts";
 import { startProxy } from "../../support/harness/proxy_process.ts";
@@ -34,7 +34,7 @@ async function relay(
 
 for (const way of ["node", "proxy"]) {
   Deno.test(`a sum or a checked write whose response from a ${way} is lost fails, and a plain set repeats`, async () => {
-    await using site = new Site();
+    await using site = new InProcessCluster();
     const node = await site.start({ data: ":memory:" });
     const store = site.connect(node);
     await using proxy = way === "proxy" ? await startProxy([node.url]) : null;
@@ -57,7 +57,7 @@ for (const way of ["node", "proxy"]) {
 }
 
 Deno.test("a write that is refused after the head of its response fails, too", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   using kv = await openRemote((await site.start()).url);
   await kv.set(["first"], 1);
   // Each fits the missing key, and neither what the other leaves.
@@ -79,7 +79,7 @@ Deno.test("a write that is refused after the head of its response fails, too", a
 });
 
 Deno.test("a node whose session the store has dropped opens another", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   using kv = await openRemote(node.url);
   await kv.atomic().sum(["n"], 1n).commit();

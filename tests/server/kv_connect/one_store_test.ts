@@ -2,12 +2,12 @@
 
 import { assert, assertEquals, assertStrictEquals, assertStringIncludes } from "@std/assert";
 import fc from "fast-check";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { KEY_PART } from "./differential.ts";
 import { openRemote } from "../../support/harness/open_deno_kv.ts";
 
-async function open(site: Site) {
+async function open(site: InProcessCluster) {
   const node = await site.start();
   const listed = async (
     query = "",
@@ -35,7 +35,7 @@ const PAIRS: readonly (readonly [Deno.KvKey, unknown, string, unknown])[] = [
 ];
 
 Deno.test("the store shows the keys and values of a database as text and JSON, with their history", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node, store, database } = await open(site);
   using kv = database;
   for (const [key, value, text, json] of PAIRS) {
@@ -54,7 +54,7 @@ Deno.test("the store shows the keys and values of a database as text and JSON, w
 });
 
 Deno.test("a database shows what the store writes into its folder, and passes over keys of another form", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node, store, database } = await open(site);
   using kv = database;
   for (const [, , text, json] of PAIRS) await store.put(`deno/app/${text}`, json as string);
@@ -73,7 +73,7 @@ Deno.test("a database shows what the store writes into its folder, and passes ov
 });
 
 Deno.test("keys of all kinds have Deno's order", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   using kv = (await open(site)).database;
   using local = await Deno.openKv(":memory:");
   const keys = fc.sample(fc.array(KEY_PART, { minLength: 1, maxLength: 3 }), {
@@ -88,7 +88,7 @@ Deno.test("keys of all kinds have Deno's order", async () => {
 });
 
 Deno.test("the longest keys, the largest writes and shared objects outlive a snapshot and a restart", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node, listed, database } = await open(site);
   using kv = database;
   const shared = { a: 1 };
@@ -116,7 +116,7 @@ Deno.test("the longest keys, the largest writes and shared objects outlive a sna
 });
 
 Deno.test("a key ends with the versionstamp of its write, and expires", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   using kv = (await open(site)).database;
   const { versionstamp } = await kv.set(["log", kv.commitVersionstamp()], 1, {
     expireIn: 3_600_000,
@@ -127,7 +127,7 @@ Deno.test("a key ends with the versionstamp of its write, and expires", async ()
 });
 
 Deno.test("a thousand watches of ten keys share one connection, and see the writes of both interfaces", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node, store, database } = await open(site);
   using kv = database;
   const readers = Array.from(

@@ -20,7 +20,7 @@ import {
 import type { RunningNode } from "@raftkv/server";
 import fc from "fast-check";
 import { serialize } from "node:v8";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 
 type Call = readonly [path: string, body: Uint8Array | string, headers?: Record<string, string>];
 
@@ -46,7 +46,7 @@ function post(node: RunningNode, [path, body, headers]: Call, token = "any"): Pr
 }
 
 Deno.test("the metadata has the newest common version, and an id for each database", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   const open = async (name: string, body = "") => await (await post(node, [name, body])).json();
   const [first, second] = [await open("app"), await open("app", '{"supportedVersions":[1,2,9]}')];
@@ -97,7 +97,7 @@ const BAD: readonly (readonly [Call, string])[] = [
 ];
 
 Deno.test("a bad request gets 400 with its reason, and changes nothing", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   for (const [call, reason] of BAD) {
     const response = await post(node, call);
@@ -107,7 +107,7 @@ Deno.test("a bad request gets 400 with its reason, and changes nothing", async (
 });
 
 Deno.test("no damaged request causes an unexpected error, or stores what cannot be read", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   const value = { encoding: 1, data: serialize({ a: [1, 2.5, "é☃", null], 7: { b: true } }) };
   const bigint = serialize(2n ** 70n);
@@ -136,7 +136,7 @@ Deno.test("no damaged request causes an unexpected error, or stores what cannot 
 });
 
 Deno.test("a write names the checks that fail", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   const output = async (call: Call) =>
     ATOMIC_WRITE_OUTPUT.decode(await (await post(node, call)).bytes());
@@ -152,7 +152,7 @@ Deno.test("a write names the checks that fail", async () => {
 });
 
 Deno.test("a token reaches the keys of its roles and no others, and its watch ends with it", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
   await root.auth.putRole("own", {
     read: ["deno/app/'own'/"],

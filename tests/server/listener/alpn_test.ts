@@ -2,7 +2,7 @@
 
 import { connect } from "node:tls";
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { needs } from "../../support/needs.ts";
@@ -23,7 +23,7 @@ function chosenProtocol(url: string, options: { ca: string; ALPNProtocols: strin
 }
 
 Deno.test("a node chooses HTTP/2 whenever a client offers it", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.tls, ...IN_MEMORY });
   const offers = [["h2", "http/1.1"], ["http/1.1", "h2"], ["h2"], ["http/1.1"]];
   const chosen = await Promise.all(
@@ -33,7 +33,7 @@ Deno.test("a node chooses HTTP/2 whenever a client offers it", async () => {
 });
 
 Deno.test("a WebSocket of Deno opens beside its fetch over HTTP/2", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ ...site.tls, ...IN_MEMORY });
   using client = Deno.createHttpClient({ caCerts: [site.read("ca.crt")] });
   const body = JSON.stringify({ value: "text" });
@@ -46,7 +46,7 @@ Deno.test("a WebSocket of Deno opens beside its fetch over HTTP/2", async () => 
 });
 
 needs("curl").test("curl writes, reads and is refused over TLS, in either protocol", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.tls, ...IN_MEMORY });
   const value = "v".repeat(1_000_000);
   const fitting = site.files.write("fitting", JSON.stringify({ value }));
@@ -60,7 +60,7 @@ needs("curl").test("curl writes, reads and is refused over TLS, in either protoc
 });
 
 needs("chromium").test("the dashboard writes and follows changes over TLS", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ ...site.tls, ...IN_MEMORY });
   const kv = site.connect(node, { tls: { ca: site.read("ca.crt") } });
   await kv.put("greeting", 1);

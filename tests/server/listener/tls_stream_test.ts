@@ -2,11 +2,11 @@ import { assertEquals, assertLess, assertRejects } from "@std/assert";
 import { createSecureContext } from "node:tls";
 import { writeAll } from "../../../server/listener/connection.ts";
 import { type Review, TlsStream } from "../../../server/listener/tls_stream.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import type { ByteStream } from "../../../server/host/host.ts";
 
 /** Connects a client to a stream that reads at most `pieceBytes` of the connection at a time. */
-async function connected(site: Site, pieceBytes: number, review?: Review) {
+async function connected(site: InProcessCluster, pieceBytes: number, review?: Review) {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = listener.addr;
   const client = await Deno.connectTls({
@@ -38,7 +38,7 @@ async function connected(site: Site, pieceBytes: number, review?: Review) {
 }
 
 Deno.test("a malformed hello that is there at once fails only its handshake", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const pieces = [Uint8Array.of(3, 1, 0, 4, 1, 0, 0, 0)];
   const stream = new TlsStream({
     read: (space) => {
@@ -60,7 +60,7 @@ Deno.test("a malformed hello that is there at once fails only its handshake", as
 });
 
 Deno.test("a handshake can begin again although its hello arrives byte by byte", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const secureContext = createSecureContext({ ...site.certificates("n1"), maxVersion: "TLSv1.2" });
   const review: Review = (first) => first.getProtocol() === "TLSv1.3" ? [{ secureContext }] : [];
   const { client, stream, socket } = await connected(site, 1, review);
@@ -71,7 +71,7 @@ Deno.test("a handshake can begin again although its hello arrives byte by byte",
 });
 
 Deno.test("bytes arrive whole and then end, however the connection and the reader cut them", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   for (const [pieceBytes, spaceBytes] of [[7, 65_536], [65_536, 100]] as const) {
     const { client, stream } = await connected(site, pieceBytes);
     const sent = crypto.getRandomValues(new Uint8Array(40_000));
@@ -91,7 +91,7 @@ Deno.test("bytes arrive whole and then end, however the connection and the reade
 });
 
 Deno.test("the stream takes no more from a client than its reader asks for", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { client, stream, counted } = await connected(site, Infinity);
   const flood = writeAll(client, new Uint8Array(2 ** 25)).catch(() => {});
   const space = new Uint8Array(1_000);
@@ -108,7 +108,7 @@ Deno.test("the stream takes no more from a client than its reader asks for", asy
 });
 
 Deno.test("a damaged record ends the connection", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { client, stream, counted } = await connected(site, 65_536);
   using _ = client;
   counted.isDamaged = true;

@@ -6,7 +6,7 @@ import { Connections } from "../../../server/listener/connection.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS, type ListenerOptions } from "../../../server/listener/options.ts";
 import { leaseRevoke } from "../../../server/operations/leases.ts";
-import { outcomeOf, Site } from "../../support/harness/site.ts";
+import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { openRemote } from "../../support/harness/open_deno_kv.ts";
 import { until } from "../../support/harness/until.ts";
 import {
@@ -69,7 +69,7 @@ Deno.test("UTF-8 in a query means the same in both versions of HTTP", async () =
 });
 
 Deno.test("a half-close ends a watch, but not a list", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   await site.connect(node).put("a", 1);
   const ask = async (path: string) => {
@@ -83,7 +83,7 @@ Deno.test("a half-close ends a watch, but not a list", async () => {
 });
 
 Deno.test("OPTIONS * is answered, and an offer of h2c is ignored", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const port = portOf(await site.start({ data: ":memory:" }));
   assertEquals((await rawExchange(port, head("OPTIONS *"))).status, 204);
   const offer = head("GET /livez", ["Connection: Upgrade", "Upgrade: h2c"]);
@@ -91,7 +91,7 @@ Deno.test("OPTIONS * is answered, and an offer of h2c is ignored", async () => {
 });
 
 Deno.test("a client that lacks TLS or a certificate learns what it needs", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ ...site.tls, "tls-mode": "mutual", data: ":memory:" });
   const url = `http://127.0.0.1:${portOf(node)}`;
   using http2 = Deno.createHttpClient({ http1: false });

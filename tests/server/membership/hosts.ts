@@ -3,7 +3,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import type { Kv } from "@raftkv/client";
 import type { RunningNode } from "@raftkv/server";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import { until } from "../../support/harness/until.ts";
@@ -16,7 +16,7 @@ export const RECOVER = "raftkv recover --force-new-cluster";
 
 /** Three hosts and a spare one named `clone`, each of which runs at most one node. */
 export class Hosts implements AsyncDisposable {
-  readonly site = new Site();
+  readonly site = new InProcessCluster();
   readonly #ports = new Ports();
   readonly #nodes = new Map<string, RunningNode>();
   readonly list = IDS.map((id) => `${id}=${this.url(id)}`).join();

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { NotAMemberError } from "@raftkv/server";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { Hosts, IDS, RECOVER } from "./hosts.ts";
 
@@ -88,7 +88,7 @@ Deno.test("neither a node without the secret nor a removed member stops a store"
   await hosts.stop(...IDS);
   await hosts.wipe("n1", "n3");
   await hosts.found("new", ["n1", "n3"]);
-  await using other = new Site();
+  await using other = new InProcessCluster();
   await hosts.startWith("n2", {
     id: "n2",
     cluster: hosts.list,

@@ -7,12 +7,12 @@ import { NotAMemberError, type RunningNode, StateDivergedError } from "@raftkv/s
 import type { StoreNode } from "@raftkv/server/internal";
 import { HISTORY } from "../../../core/kv/mvcc/event_history.ts";
 import { Ports } from "../../support/harness/ports.ts";
-import { outcomeOf, Site } from "../../support/harness/site.ts";
+import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 
 /** Starts three members with one key, and waits until they agree. */
-async function startCluster(site: Site, ports: Ports) {
+async function startCluster(site: InProcessCluster, ports: Ports) {
   const addressOf = (at: number) => `127.0.0.1:${ports.numbers[at]}`;
   const cluster = [0, 1, 2].map((at) => `n${at + 1}=http://${addressOf(at)}`).join();
   const start = (at: number) => site.start({ id: `n${at + 1}`, cluster, listen: addressOf(at) });
@@ -37,7 +37,7 @@ async function flipBit(node: RunningNode): Promise<void> {
 
 Deno.test("an outvoted node is fenced, and recover still finds its data", async () => {
   using ports = new Ports();
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { n1, n3, startThird } = await startCluster(site, ports);
   assertEquals((await health(n1, "--compare")).code, 0);
   await flipBit(n3);
@@ -66,7 +66,7 @@ Deno.test("an outvoted node is fenced, and recover still finds its data", async 
 
 Deno.test("two members that differ both serve, until the third decides", async () => {
   using ports = new Ports();
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { n1, n2, n3, startThird } = await startCluster(site, ports);
   await n3.close();
   await flipBit(n2);
@@ -82,7 +82,7 @@ Deno.test("two members that differ both serve, until the third decides", async (
 
 Deno.test("the advice in a dispute keeps the sound side, although the leader is wrong", async () => {
   using ports = new Ports();
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { n1, n2, n3, startThird } = await startCluster(site, ports);
   await until("n1 to lead", () => site.connect(n1).moveLeader("n1"));
   await n3.close();
@@ -100,7 +100,7 @@ Deno.test("the advice in a dispute keeps the sound side, although the leader is 
 });
 
 Deno.test("a comparison needs the right to snapshots", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
   const tenant = site.connect(node, { token });
   assertEquals(await outcomeOf(tenant.status({ compare: true })), "permission_denied");
@@ -108,7 +108,7 @@ Deno.test("a comparison needs the right to snapshots", async () => {
 });
 
 Deno.test("a comparison needs its cluster version", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ "cluster-version-max": `${VERSIONS.contentHashes.state - 1}` });
   await site.connect(node).put("a", 1);
   const response = await fetch(`${node.url}/cluster/comparison`);

@@ -5,7 +5,7 @@ import { connect } from "@raftkv/client";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { LostLogError } from "@raftkv/server";
 import { APPLIED_RECORD_NAME } from "../../../storage/directory/applied_record.ts";
-import { outcomeOf, Site } from "../../support/harness/site.ts";
+import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 
 function namesIn(directory: string): string[] {
@@ -40,7 +40,7 @@ const MISHAPS: Readonly<Record<string, (directory: string) => void>> = {
 Deno.test("a node ends, and takes no more writes, if its data directory is taken away", async () => {
   await Promise.all(
     Object.entries(MISHAPS).map(async ([what, happen]) => {
-      await using site = new Site();
+      await using site = new InProcessCluster();
       const node = await site.start();
       const kv = site.connect(node);
       await kv.put("before", 1);
@@ -61,7 +61,7 @@ Deno.test("a node ends, and takes no more writes, if its data directory is taken
 });
 
 Deno.test("a node ends if an older copy is written over its log", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start();
   const kv = site.connect(node);
   // The node begins no further segment once the store has its id.
@@ -76,7 +76,7 @@ Deno.test("a node ends if an older copy is written over its log", async () => {
 });
 
 Deno.test("a snapshot that fails for the missing directory ends the node for that cause", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start();
   await using kv = connect({ endpoints: [node.url], discover: false });
   await kv.put("before", 1);
@@ -88,7 +88,7 @@ Deno.test("a snapshot that fails for the missing directory ends the node for tha
 });
 
 Deno.test("a machine that stops without its directory ends for that cause, and reports no bug", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const counter = defineStateMachine({
     initial: () => 0,
     apply: (count, by: number) => ({ state: count + by, result: null }),

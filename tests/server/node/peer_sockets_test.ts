@@ -9,7 +9,7 @@ import { listen } from "../../../server/listener/listener.ts";
 import { PeerSockets } from "../../../server/node/peer_sockets.ts";
 import { ok } from "../../support/harness/raw_http.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 
 async function checkLargestFrame(sender: PeerSocket, receiver: PeerSocket): Promise<void> {
@@ -31,7 +31,7 @@ async function checkLargestFrame(sender: PeerSocket, receiver: PeerSocket): Prom
 
 for (const scheme of ["ws", "wss"]) {
   Deno.test(`both ends of a link over ${scheme}: report the parts of a frame, and receipts`, async () => {
-    await using site = new Site();
+    await using site = new InProcessCluster();
     const file = (name: string) => ({ path: site.path(name), source: name });
     const files = { cert: file("n1.crt"), key: file("n1.key"), ca: file("ca.crt") };
     using credentials = new Credentials({

@@ -12,7 +12,7 @@ import {
 } from "@raftkv/storage";
 import { createStoreApi } from "../../../server/node/store_api.ts";
 import { startReplicated } from "../../../server/node/start_node.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { joined } from "../../core/kv/apply.ts";
 import { Ports } from "../../support/harness/ports.ts";
@@ -22,7 +22,7 @@ import { systemHost } from "../../../server/host/system_host.ts";
 const withoutEnd = (state: Uint8Array) => state.subarray(0, -1);
 
 Deno.test("a node whose newest snapshot does not load starts from the older one", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   await writeTwoSnapshots(site);
   await rewriteNewest(site.path("n1"), withoutEnd);
   const before = snapshotsIn(site.path("n1"));
@@ -37,7 +37,7 @@ Deno.test("a node whose newest snapshot does not load starts from the older one"
 });
 
 Deno.test("a snapshot of a later release is refused, and is no damage", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   await writeTwoSnapshots(site);
   await rewriteNewest(site.path("n1"), (state) => state.with(4, 99));
   const before = snapshotsIn(site.path("n1"));
@@ -48,7 +48,7 @@ Deno.test("a snapshot of a later release is refused, and is no damage", async ()
 });
 
 Deno.test("a node keeps no snapshot that would not load, and serves on", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   let isFaulty = true;
   const machine = new KvStateMachine();
   const snapshot = machine.snapshot.bind(machine);
@@ -77,7 +77,7 @@ Deno.test("a node keeps no snapshot that would not load, and serves on", async (
 
 Deno.test("a node without a snapshot that loads gets one from its leader", async () => {
   using ports = new Ports();
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const leader = await site.start();
   await putAndSave(site, leader);
   const flags = {
@@ -96,7 +96,7 @@ Deno.test("a node without a snapshot that loads gets one from its leader", async
 });
 
 Deno.test("a node that receives a snapshot that does not load asks for a later one", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const machine = new KvStateMachine();
   const snapshot = machine.snapshot.bind(machine);
   machine.snapshot = () => [...snapshot()].slice(0, -1);
@@ -112,7 +112,7 @@ Deno.test("a node that receives a snapshot that does not load asks for a later o
 });
 
 Deno.test("the snapshots of another state machine are sound, and not for the store", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   await writeTwoSnapshots(site);
   const counter = defineStateMachine({
     initial: () => 0,
@@ -128,7 +128,7 @@ Deno.test("the snapshots of another state machine are sound, and not for the sto
   assertStringIncludes(stdout, "Only its digest is checked");
 });
 
-function configOf(site: Site) {
+function configOf(site: InProcessCluster) {
   const flags = {
     listen: "127.0.0.1:0",
     data: site.path("n1"),
@@ -137,7 +137,7 @@ function configOf(site: Site) {
   return loadNodeConfig({ flags, env: {}, file: null });
 }
 
-function startWith(site: Site, machine: KvStateMachine): Promise<RunningNode> {
+function startWith(site: InProcessCluster, machine: KvStateMachine): Promise<RunningNode> {
   return startReplicated(
     { machine, createApi: (given) => createStoreApi({ ...given, machine }) },
     configOf(site),
@@ -151,7 +151,7 @@ async function takeSnapshot(node: RunningNode): Promise<number> {
   return response.status;
 }
 
-async function putAndSave(site: Site, node: RunningNode): Promise<void> {
+async function putAndSave(site: InProcessCluster, node: RunningNode): Promise<void> {
   await using client = site.connect(node);
   for (const key of ["a", "b"]) {
     await client.put(key, key);
@@ -159,7 +159,7 @@ async function putAndSave(site: Site, node: RunningNode): Promise<void> {
   }
 }
 
-async function writeTwoSnapshots(site: Site): Promise<void> {
+async function writeTwoSnapshots(site: InProcessCluster): Promise<void> {
   const node = await site.start();
   await putAndSave(site, node);
   await node.close();

@@ -5,12 +5,12 @@ import { ApiError, LIMITS } from "@raftkv/core";
 import { openKv } from "@raftkv/denokv";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { checkMembersFit } from "../../../server/service/requests/refusals.ts";
-import { outcomeOf, Site } from "../../support/harness/site.ts";
+import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
 Deno.test("a node accepts the cursors that it makes of the longest keys", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start();
   await using database = await openKv({ endpoints: [node.url], timeoutMs: 60_000 });
   const client = site.connect(node, { webSocket: false });
@@ -35,7 +35,7 @@ Deno.test("a node accepts the cursors that it makes of the longest keys", async 
 });
 
 Deno.test("the transaction with the largest command is applied, and is there after a restart", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start();
   // The command has each of these keys twice: as the start and as the end of a range.
   const key = (at: number) => `${at}`.padEnd(LIMITS.keyBytesMax, "k");

@@ -6,7 +6,7 @@ import { ATOMIC_WRITE, SNAPSHOT_READ, WATCH } from "@raftkv/core/kv-connect";
 import { httpRequestOf } from "../../../client/http/operation.ts";
 import { type Schema, schemaOfShape, schemaOfZod } from "../../../server/openapi/json_schema.ts";
 import { ROUTES, SOCKET_OPERATIONS } from "../../../server/operations/routes.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { assertDeclared } from "../response_schema.ts";
 import { sampleRequest } from "../sample_requests.ts";
 
@@ -77,7 +77,7 @@ const REQUESTS = [
 ];
 
 Deno.test("each route needs the permission that the table declares, and no other", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
   const assertOpens = async (token: string, granted: readonly string[]) => {
     for (const { op, target, ...init } of REQUESTS) {

@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { ROTTEN_SNAPSHOT } from "../../../sim/nodes/operator/damage.ts";
 import { DATA, type Machine } from "../../../sim/nodes/site/machine.ts";
-import type { Site } from "../../../sim/nodes/site/site.ts";
+import type { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
 import { IO_ERROR } from "../../../sim/nodes/world/drive.ts";
 import { withThreeNodes } from "./three_nodes.ts";
 
@@ -11,7 +11,7 @@ const STOP_MS_MAX = 3_000;
 
 /** Stops a node whose syncs fail, and returns how it has ended. */
 function stopOnFailingDisk(
-  { world }: Site,
+  { world }: VirtualCluster,
   machine: Machine,
   { soundSyncs = 0 } = {},
 ): Promise<string> {

@@ -8,7 +8,7 @@ import { Failure } from "../../../sim/nodes/clients/store_client.ts";
 import { Operator } from "../../../sim/nodes/operator/operator.ts";
 import { planOf } from "../../../sim/nodes/run.ts";
 import { type Application, STORE } from "../../../sim/nodes/site/application.ts";
-import { Site } from "../../../sim/nodes/site/site.ts";
+import { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
 import { World } from "../../../sim/nodes/world/world.ts";
 
 const SEEDS = 6;
@@ -28,7 +28,7 @@ const FIRST_HAS_TOKEN: Application = {
  * Starts a cluster whose second and third node lose contact for a time, once both have joined it. If
  * one of them leads, the cluster version waits for the other, although the first node reaches both.
  */
-async function startApart(site: Site, apartMs: number): Promise<void> {
+async function startApart(site: VirtualCluster, apartMs: number): Promise<void> {
   const [, ...apart] = site.members;
   const isApart = (address: string) => apart.some((machine) => machine.address === address);
   const haveJoined = () => apart.every(({ run }) => !!run?.node);
@@ -38,11 +38,11 @@ async function startApart(site: Site, apartMs: number): Promise<void> {
   await site.world.sleep(apartMs);
 }
 
-async function inEachSeed(script: (site: Site) => Promise<void>): Promise<void> {
+async function inEachSeed(script: (site: VirtualCluster) => Promise<void>): Promise<void> {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const world = new World(seed);
     const plan = { ...planOf(seed), founders: 3, versionMax: null, hasBackups: false };
-    await world.run(() => script(new Site(world, plan, FIRST_HAS_TOKEN)));
+    await world.run(() => script(new VirtualCluster(world, plan, FIRST_HAS_TOKEN)));
     assertEquals(world.violation, null, `seed ${seed}`);
   }
 }

@@ -8,7 +8,7 @@ import {
   TEXT_BYTES_MAX,
 } from "../../../sim/nodes/operator/slow_catch_up.ts";
 import { planOf } from "../../../sim/nodes/run.ts";
-import { Site } from "../../../sim/nodes/site/site.ts";
+import { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
 import { World } from "../../../sim/nodes/world/world.ts";
 import { slow } from "../../support/needs.ts";
 
@@ -16,7 +16,12 @@ const COUNT = 3;
 
 async function catchUp(founders: number, way: Pick<Backlog, "form" | "member">): Promise<void> {
   const world = new World(1);
-  const site = new Site(world, { ...planOf(1), founders, versionMax: null, hasBackups: false });
+  const site = new VirtualCluster(world, {
+    ...planOf(1),
+    founders,
+    versionMax: null,
+    hasBackups: false,
+  });
   const backlog = { ...way, count: COUNT, textBytes: TEXT_BYTES_MAX };
   let sentBytes = 0;
   await world.run(async () => {

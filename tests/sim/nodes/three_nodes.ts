@@ -2,7 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import { planOf } from "../../../sim/nodes/run.ts";
-import { Site } from "../../../sim/nodes/site/site.ts";
+import { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
 import { Storm } from "../../../sim/nodes/storm.ts";
 import { World } from "../../../sim/nodes/world/world.ts";
 
@@ -10,11 +10,17 @@ const SETTLE_MS = 3_000;
 
 /** Runs a script once two members have joined the first. No promise may break meanwhile. */
 export async function withThreeNodes(
-  script: (site: Site, storm: Storm) => Promise<void>,
+  script: (site: VirtualCluster, storm: Storm) => Promise<void>,
 ): Promise<void> {
   const world = new World(1);
   const plan = { ...planOf(1), founders: 1, joiners: 2, heals: true, versionMax: null };
-  const site = new Site(world, { ...plan, hasBackups: false, syncMs: 1, latencyMs: 5, faults: [] });
+  const site = new VirtualCluster(world, {
+    ...plan,
+    hasBackups: false,
+    syncMs: 1,
+    latencyMs: 5,
+    faults: [],
+  });
   const storm = new Storm(site, []);
   await world.run(async () => {
     await storm.setUp();

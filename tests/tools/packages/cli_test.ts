@@ -11,7 +11,7 @@ import { CLIENT, EMBEDDED } from "../../support/harness/install/programs.ts";
 import { LocalJsr } from "../../support/harness/install/local_jsr.ts";
 import { Shell } from "../../support/harness/install/shell.ts";
 import { runOrThrow } from "../../../tools/run.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { copyCheckout } from "../../../tools/release/copy.ts";
 import { needs, slow } from "../../support/needs.ts";
@@ -140,7 +140,7 @@ slow.test("the bundle without its indentation is the same program", async () => 
 async function assertLoadsOnDemand(bundle: string): Promise<void> {
   const text = await Deno.readTextFile(bundle);
   assertEquals(text.match(/^import .*|[^\0-\x7f]/m)?.[0], undefined);
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start();
   const spy = site.path("spy.js");
   await Deno.writeTextFile(spy, "process.getBuiltinModule = (name) => { throw new Error(name); };");

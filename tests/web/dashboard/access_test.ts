@@ -2,14 +2,14 @@
 
 import { assertEquals, assertFalse, assertRejects } from "@std/assert";
 import { KvError } from "@raftkv/client";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { needs } from "../../support/needs.ts";
 import { CLOSED } from "./scene.ts";
 
 needs("chromium").test("an operator creates a role and a token, and revokes it", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ ...site.closed, "backup-dir": site.path("backups") });
   await using page = await BrowserPage.open(`${node.url}/`);
   const signIn = async (token: string) => {

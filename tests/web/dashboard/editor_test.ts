@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertFalse, assertGreater, assertLess } from "@std/assert";
 import { type Client, connect, put } from "@raftkv/client";
 import { openRemote } from "../../support/harness/open_deno_kv.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { hrefOfKey } from "../../../web/dashboard/route.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
@@ -199,7 +199,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
 };
 
 needs("chromium").test("the editor, folders and search of the dashboard", async (test) => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { url } = await site.start({ data: ":memory:" });
   await using kv = connect({ endpoints: [url], timeoutMs: 60_000 });
   await using page = await BrowserPage.open(`${url}/`);

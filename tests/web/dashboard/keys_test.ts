@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertFalse } from "@std/assert";
 import { type Client, connect, put } from "@raftkv/client";
-import { outcomeOf, Site } from "../../support/harness/site.ts";
+import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { hrefOfKey } from "../../../web/dashboard/route.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
@@ -174,7 +174,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
 };
 
 needs("chromium").test("the keys in the dashboard", async (test) => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:", "quota-bytes": `${8 * 2 ** 20}` });
   await using kv = connect({ endpoints: [node.url], timeoutMs: 60_000 });
   await using page = await BrowserPage.open(`${node.url}/`);

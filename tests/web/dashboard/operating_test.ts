@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertFalse, assertLess, assertMatch } from "@std/assert";
 import { Cluster } from "../../support/harness/cluster.ts";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
@@ -83,7 +83,7 @@ needs("chromium").test("a leader that died before the page was opened", async (t
 });
 
 needs("chromium").test("a store that fills up", async (test) => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({ ...site.closed, "quota-bytes": `${2 ** 20}` });
   const client = site.connect(node, { token: site.root });
   const { token } = await client.auth.createToken("ada", { roles: ["root"] });

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertFalse } from "@std/assert";
 import { openKv } from "@raftkv/denokv";
-import { Site } from "../../support/harness/site.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { drain, failAll } from "../../support/failed_messages.ts";
@@ -12,7 +12,7 @@ import { CLOSED } from "./scene.ts";
 const HOUR_MS = 3_600_000;
 
 needs("chromium").test("an operator finds, retries and discards failed jobs", async (test) => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start(site.closed);
   const options = { endpoints: [node.url], token: site.root, timeoutMs: 60_000 };
   await using mail = await openKv({ ...options, database: "mail" });

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertRejects } from "@std/assert";
 import { readBlocks } from "../../../support/harness/checkout.ts";
-import { Site } from "../../../support/harness/site.ts";
+import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../../cli/fake_surroundings.ts";
 import { shell } from "../../../deploy/namespaces.ts";
 import { needs } from "../../../support/needs.ts";
@@ -13,7 +13,7 @@ needs("openssl").test(
   "the manual's commands pass sound certificates, and find refused ones",
   async () => {
     const script = readBlocks("docs/security.md").find((block) => block.includes("verify()"))!;
-    await using site = new Site();
+    await using site = new InProcessCluster();
     await raftkv(["certs", site.path("pki"), "n1=10.0.0.1", "--client", "shop"]);
     assertEquals((await shell(script, site.files.path)).match(/: OK$/gm)?.length, 3);
     using openssl = new OpenSsl();
@@ -34,7 +34,7 @@ needs("openssl").test(
 needs("openssl").test("a node starts with the libraries for rare signatures", async () => {
   using openssl = new OpenSsl();
   const { directory, ca, cert, key } = await openssl.make(CASES["P-521 with SHA-256"]!);
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const node = await site.start({
     "tls-cert": `${directory}/peer.crt`,
     "tls-key": `${directory}/peer.key`,

@@ -13,7 +13,7 @@ import { http2Fetch } from "../../../../client/kv_connect/http2_fetch.ts";
 import { transportOf } from "../../../../client/http/transport.ts";
 import { DirectConnections } from "../../../../cli/connect/client_transport.ts";
 import { ok } from "../../../support/harness/raw_http.ts";
-import { Site } from "../../../support/harness/site.ts";
+import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
 import { shell } from "../../../deploy/namespaces.ts";
 import { needs } from "../../../support/needs.ts";
 import { MockServer } from "../mock_server.ts";
@@ -46,7 +46,11 @@ function verdictOfCheck({ ca, cert }: Made, { host = "localhost", reason }: Case
 }
 
 /** Returns the name under which a node serves a client: new and resumed, with TLS 1.2 and 1.3. */
-async function namesAtNode(site: Site, { directory }: Made, { reason }: Case): Promise<string[]> {
+async function namesAtNode(
+  site: InProcessCluster,
+  { directory }: Made,
+  { reason }: Case,
+): Promise<string[]> {
   const file = (path: string) => ({ path, source: path });
   const own = { cert: file(site.path("n1.crt")), key: file(site.path("n1.key")) };
   using credentials = new Credentials({
@@ -143,7 +147,7 @@ needs("openssl").test(
   async (t) => {
     await loadSignatures();
     using openssl = new OpenSsl();
-    await using site = new Site();
+    await using site = new InProcessCluster();
     for (const [name, row] of Object.entries(CASES)) {
       await t.step(name, async () => {
         const { accepted, host = "localhost", commonName = "peer" } = row;

@@ -1,7 +1,7 @@
 // `etcdctl`, unchanged, against a cluster.
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { Site } from "../../../support/harness/site.ts";
+import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
 import { TemporaryDirectory } from "../../../support/harness/temporary_directory.ts";
 import { raftkv } from "../../../cli/fake_surroundings.ts";
 import { until } from "../../../support/harness/until.ts";
@@ -115,7 +115,7 @@ needs(ETCDCTL).test("etcdctl works over mutual TLS", async (t) => {
 });
 
 needs(ETCDCTL).test("etcdctl signs in with a token, and learns what to use instead", async () => {
-  await using site = new Site();
+  await using site = new InProcessCluster();
   const { node, token } = await site.withTenant();
   const as = (user: string) => new Etcdctl([node.url], [`--user=${user}`]);
   const [tenant, root] = [as(`tenant:${token}`), as(`root:${site.root}`)];

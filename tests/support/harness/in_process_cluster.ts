@@ -8,7 +8,7 @@ import { TemporaryDirectory } from "./temporary_directory.ts";
 type Flags = Readonly<Record<string, string>>;
 
 /** Owns files, nodes and clients until the end of a test. */
-export class Site implements AsyncDisposable {
+export class InProcessCluster implements AsyncDisposable {
   readonly #owned = new AsyncDisposableStack();
   /** Ends the starts that wait for a cluster. */
   readonly #ended = new AbortController();

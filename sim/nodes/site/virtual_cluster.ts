@@ -21,7 +21,7 @@ import { Store } from "./store.ts";
 export const QUOTA_BYTES = 1_572_864;
 
 /** A cluster of real nodes on virtual machines. */
-export class Site {
+export class VirtualCluster {
   readonly world: World;
   readonly plan: Plan;
   readonly network: Network;

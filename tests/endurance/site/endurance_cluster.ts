@@ -19,7 +19,7 @@ const AFTERMATH_MS = 2_000;
 const SAMPLE_EVERY_MS = 1_000;
 
 /** The nodes of a run. */
-export class Site implements AsyncDisposable {
+export class EnduranceCluster implements AsyncDisposable {
   readonly installation: Installation;
   readonly memory = new MemoryChecker();
   readonly #elections = new ElectionChecker();
