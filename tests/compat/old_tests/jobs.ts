@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { batchesOf, type Job } from "../../gate/jobs.ts";
 import { SKIP_SYSTEM_TESTS } from "../../gate/report.ts";
 import { differencesIn, typeErrorsIn } from "./differences.ts";
+import { pathIn } from "./moves.ts";
 import type { Plan } from "./plan.ts";
 import type { OldTest } from "./selection.ts";
 import type { Release } from "./releases.ts";
@@ -44,7 +45,7 @@ export function oldTestJobs(release: Release, { product, plan }: OldTestOptions)
 }
 
 function testJobsOf(
-  { commit }: Release,
+  { commit, tree }: Release,
   tests: readonly OldTest[],
   { system }: { readonly system: boolean },
 ): Job[] {
@@ -53,6 +54,7 @@ function testJobsOf(
     name: `${commit}${system ? "" : " quick"} ${name}`,
     args: ["test", ...TEST_FLAGS, "--config=deno.json", LOADER],
     env: {
+      RELEASE_LOADER: pathIn(tree, "tests/gate/load_tests.ts"),
       TEST_FILES: files.join(","),
       MAY_DIFFER: JSON.stringify(files.map((path) => differencesIn(`${commit}:${path}`))),
       [SKIP_SYSTEM_TESTS]: system ? "0" : "1",

@@ -9,6 +9,7 @@ import { needs } from "../../support/needs.ts";
 import { historyOf } from "../release.ts";
 import { oldTestJobs } from "./jobs.ts";
 import { LAST_RELEASES, unpackLastReleases } from "./releases.ts";
+import { borrowedModulesOf, comesFromRelease, selectTests } from "./selection.ts";
 import { readCheckout } from "./workspace.ts";
 
 const { test } = needs(...LAST_RELEASES.map(historyOf));
@@ -43,7 +44,8 @@ test("old tests judge the product that they are given", async (t) => {
       differing(product.tree, /^(?:cli|client|core|server|sim|storage|transport)\/.*\.ts$/),
       [],
     );
-    assertEquals(differing(last.tree, /^(?:tests|tools\/harness)\//), []);
+    // The others are today's fakes.
+    assertEquals(differing(last.tree, /^(?:tests|tools)\//).filter(comesFromRelease), []);
     for (const { args, env = {} } of [job!, typeCheck]) {
       await runOrThrow(Deno.execPath(), args, { cwd, env });
     }
@@ -73,6 +75,20 @@ test("old tests judge the product that they are given", async (t) => {
     Deno.removeSync(`${cwd}/core/random.ts`);
     assertStringIncludes(await failureOf(typeCheck), "core/random.ts");
   });
+});
+
+test("a release with the layout of the working tree runs its tests", async () => {
+  using directory = new TemporaryDirectory();
+  const product = readCheckout(CHECKOUT);
+  const link = `${directory.path}/next`;
+  Deno.symlinkSync(CHECKOUT, link);
+  const borrowed = new Set(borrowedModulesOf(product.tree));
+  const tests = selectTests(product.tree, borrowed);
+  const { args, cwd, env = {} } = oldTestJobs(
+    { ...product, directory: link, commit: "next", borrowed, tests },
+    { product, plan: ({ path }) => path === "tests/server/documents_test.ts" ? "quick" : "none" },
+  ).tests[0]!;
+  await runOrThrow(Deno.execPath(), args, { cwd: cwd!, env });
 });
 
 /** Runs a job that must fail, and returns its output. */

@@ -12,7 +12,7 @@ let unseen = new Set<string>();
 
 Object.assign(Deno, { test: Object.assign(registerUnlessListed, register) });
 
-const loader = pathToFileURL("tools/gate/load_tests.ts");
+const loader = pathToFileURL(Deno.env.get("RELEASE_LOADER")!);
 const listed: readonly string[][] = JSON.parse(Deno.env.get("MAY_DIFFER")!);
 for (const [index, path] of Deno.env.get("TEST_FILES")!.split(",").entries()) {
   unseen = new Set(listed[index]);

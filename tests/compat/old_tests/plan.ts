@@ -3,13 +3,14 @@
 import type { Tree } from "../../../tools/tidy/tree.ts";
 import { RELEASES } from "../release.ts";
 import { differencesIn } from "./differences.ts";
+import { HARNESS, isUnchanged, movedPath } from "./moves.ts";
 import type { OldTest } from "./selection.ts";
 
 /**
- * Counts as a part of the harness. Every system test imports it, and it has none of their assertions.
- * tests/tools/gate_test.ts checks that it lets them run.
+ * The parts of `tests/` that nearly every system test imports, and that have none of their assertions.
+ * tests/tools/gate_test.ts checks that the last two let them run.
  */
-const SYSTEM_TEST_SWITCH = "tests/support/needs.ts";
+const SCAFFOLDING = [HARNESS, "tests/gate/", "tests/support/needs.ts"];
 
 /** The tests of a file that run. `quick` leaves out those declared with `slow` or `needs`. */
 export type Extent = "none" | "quick" | "all";
@@ -27,13 +28,15 @@ export type Plan = (
  */
 export function unlessCoveredBy(today: Tree): Plan {
   return ({ path, sources }, { commit, tree }) => {
-    const hasChanged = (source: string) => today.get(source) !== tree.get(source);
-    const isEdited = sources.some((source) =>
-      source.startsWith("tests/") && source !== SYSTEM_TEST_SWITCH && hasChanged(source)
-    );
+    const hasChanged = (source: string) => !isUnchanged(source, { release: tree, today });
+    const isEdited = sources.some((source) => mayAssert(movedPath(source)) && hasChanged(source));
     if (commit === RELEASES.at(-1) && isEdited) return "all";
     // Only loading a file shows whether the listed tests exist.
     const isListed = differencesIn(`${commit}:${path}`).length > 0;
     return isListed || sources.some(hasChanged) ? "quick" : "none";
   };
+}
+
+function mayAssert(path: string): boolean {
+  return path.startsWith("tests/") && !SCAFFOLDING.some((part) => path.startsWith(part));
 }

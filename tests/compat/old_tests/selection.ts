@@ -6,6 +6,7 @@ import { dirname } from "node:path/posix";
 import { type Graph, graphOf, reachable } from "../../../tools/tidy/imports.ts";
 import { exportsOf } from "../../../tools/tidy/packages.ts";
 import type { Tree } from "../../../tools/tidy/tree.ts";
+import { HARNESS, movedPath } from "./moves.ts";
 
 /** Tests of a published package or of its processes. The others test the repository. */
 const PRODUCT_TEST =
@@ -84,7 +85,7 @@ export function comesFromRelease(path: string): boolean {
  */
 export function borrowedModulesOf(tree: Tree): string[] {
   const entryPoints = publicEntryPointsOf(tree);
-  return [...graphOf(tree)].filter(([path]) => path.startsWith("tools/harness/"))
+  return [...graphOf(tree)].filter(([path]) => movedPath(path).startsWith(HARNESS))
     .flatMap(([, imports]) => imports)
     .filter((path) => path.endsWith(".ts") && !isTestCode(path) && !entryPoints.has(path));
 }

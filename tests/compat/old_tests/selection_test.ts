@@ -17,11 +17,11 @@ const TREE = new Map(Object.entries({
   "cli/internal.ts": "",
   "cli/private.ts": "",
   "cli/codec.ts": "",
-  "tools/harness/node.ts": importing("../../cli/main.ts", "../../cli/codec.ts"),
+  "tests/support/harness/node.ts": importing("../../../cli/main.ts", "../../../cli/codec.ts"),
   "tests/cli/fake.ts": importing("../../cli/private.ts"),
   "tests/cli/expected.txt": "",
   "tests/cli/public_test.ts": importing("@raftkv/cli"),
-  "tests/cli/node_test.ts": importing("../../tools/harness/node.ts", "../../cli/codec.ts"),
+  "tests/cli/node_test.ts": importing("../support/harness/node.ts", "../../cli/codec.ts"),
   "tests/cli/codec_test.ts": importing("@raftkv/cli", "../../cli/codec.ts"),
   "tests/cli/internal_test.ts": importing("@raftkv/cli", "@raftkv/cli/internal"),
   "tests/cli/faked_test.ts": importing("@raftkv/cli", "./fake.ts"),
@@ -46,7 +46,7 @@ Deno.test("the gate repeats an old test once anything that it is made of has cha
   assertEquals(extentsAfter("cli/main.ts"), ["none", "none"]);
   assertEquals(extentsAfter("tests/cli/node_test.ts"), ["quick", "all"]);
   assertEquals(extentsAfter("tests/cli/expected.txt"), ["quick", "all"]);
-  for (const source of ["tools/harness/node.ts", "cli/codec.ts"]) {
+  for (const source of ["tests/support/harness/node.ts", "cli/codec.ts"]) {
     assertEquals(extentsAfter(source), ["quick", "quick"], source);
   }
 });
@@ -60,6 +60,27 @@ Deno.test("an edited helper repeats the old system tests, unless it only switche
   assertEquals(extentAfter("tests/support/needs.ts"), "quick");
 });
 
+Deno.test("the gate repeats no old test for a move or a new name, but for any edit beside them", () => {
+  const path = "tests/cli/a_test.ts";
+  const tree = new Map([
+    [path, 'import { open, Site } from "../../tools/harness/site.ts";\nnew Site("a b");'],
+    ["tools/harness/site.ts", importing("../../cli/main.ts")],
+  ]);
+  const test =
+    `import {\n  InProcessCluster,\n  open,\n} from "../support/harness/in_process_cluster.ts";
+new InProcessCluster("a b");`;
+  const extentWith = (text: string, harness = importing("../../../cli/main.ts")) => {
+    const today = new Map([[path, text], ["tests/support/harness/in_process_cluster.ts", harness]]);
+    const release = { commit: RELEASES.at(-1)!, tree };
+    return unlessCoveredBy(today)({ path, sources: [...tree.keys()] }, release);
+  };
+  assertEquals(extentWith(test), "none");
+  assertEquals(extentWith(test, importing("../../../cli/mod.ts")), "quick");
+  assertEquals(extentWith(test.replace("in_process_cluster", "cluster")), "all");
+  assertEquals(extentWith(test.replace("new InProcess", "new ")), "all");
+  assertEquals(extentWith(test.replace("a b", "a  b")), "all");
+});
+
 Deno.test("a difference must name a selected file of one of the releases", () => {
   const check = (field: string, file: string) =>
     checkListedFiles(
@@ -67,7 +88,7 @@ Deno.test("a difference must name a selected file of one of the releases", () =>
       [{ commit: "a", tests: TESTS }],
     );
   check("tests", "a:tests/cli/node_test.ts");
-  check("typeErrors", "a:tools/harness/node.ts");
+  check("typeErrors", "a:tests/support/harness/node.ts");
   for (const field of ["tests", "typeErrors"]) {
     for (const file of ["b:tests/cli/node_test.ts", "a:tests/cli/faked_test.ts"]) {
       assertThrows(() => check(field, file), Error, file);

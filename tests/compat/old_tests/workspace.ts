@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { exportsOf } from "../../../tools/tidy/packages.ts";
 import { readTree, type Tree } from "../../../tools/tidy/tree.ts";
+import { movedPath, pathIn } from "./moves.ts";
 import { comesFromRelease } from "./selection.ts";
 
 /** The folder with the release's own product, which only borrowed modules lead to. */
@@ -63,7 +64,11 @@ function configOf({ product, release, borrowed }: WorkspaceParts): object {
   const modules = [...borrowed].map((path) => [`./${path}`, `./${BORROWED}/${path}`]);
   const members = [...exportsOf(release.tree)].filter(([name]) => name.startsWith("@raftkv/"))
     .map(([name, path]) => [name, `./${BORROWED}/${path}`]);
-  const ofTests = Object.fromEntries([...packages, ...modules]);
+  // The product's fakes import the harness by the paths of their own checkout.
+  const moved = [...product.tree.keys()]
+    .filter((path) => comesFromRelease(path) && !release.tree.has(path))
+    .map((path) => [`./${path}`, `./${pathIn(release.tree, movedPath(path))}`]);
+  const ofTests = Object.fromEntries([...packages, ...modules, ...moved]);
   const scopes = {
     ...config.scopes,
     "./examples/": ofTests,
