@@ -3,12 +3,13 @@
 
 import { parseArgs } from "@std/cli/parse-args";
 import { Cluster } from "../tests/support/harness/cluster.ts";
-import { isInstalled } from "../tests/support/harness/installed.ts";
 import { readFlags, usageError } from "../tools/usage_error.ts";
 import { parseInteger } from "../tools/whole_number.ts";
+import { anyOf, callLoop } from "./compare/call_loop.ts";
 import { profileOf, type Purpose, timeByPurpose } from "./compare/cpu_profile.ts";
+import { HttpCaller, httpRequestOf } from "./compare/http_caller.ts";
+import { keyOf, KEYS, VALUE } from "./compare/load.ts";
 import { quantile } from "./compare/statistics.ts";
-import { closedLoop } from "./compare/wrk.ts";
 
 const HELP = `Where the time of a node and of a write goes, under HTTP clients of the leader
 
@@ -19,12 +20,9 @@ Usage: deno task bench profile [--clients N] [--seconds N] [--gets] [--follower]
   --gets       linearizable reads in place of writes
   --follower   profiles a follower in place of the leader
 
-It needs wrk (apt-get install wrk). The inspector itself costs time: read the shares.`;
+The inspector itself costs time: read the shares.`;
 
 const TASK = "bench profile";
-
-const KEYS = 10_000;
-const VALUE = "v".repeat(256);
 
 const PURPOSES: readonly Purpose[] = [
   { name: "idle: waiting for disk, peers and clients", pattern: /^\(idle\)$/ },
@@ -46,17 +44,13 @@ const flags = parseArgs(Deno.args, {
 });
 
 if (flags.help) console.log(HELP);
-else Deno.exit(await profile());
+else await profile();
 
-async function profile(): Promise<number> {
+async function profile(): Promise<void> {
   const { clients, seconds } = readFlags(TASK, () => ({
     clients: parseInteger("clients", { text: flags.clients, base: 64, min: 1 }),
     seconds: parseInteger("seconds", { text: flags.seconds, base: 5, min: 1 }),
   }));
-  if (!isInstalled("wrk")) {
-    console.error("Cannot profile: wrk is not installed (apt-get install wrk)");
-    return 1;
-  }
   const ports: number[] = [];
   await using cluster = await Cluster.start([], {
     runtimeFlagsOf: (port) => {
@@ -68,7 +62,13 @@ async function profile(): Promise<number> {
   const role = flags.follower ? "follower" : "leader";
   const at = cluster.nodes.findIndex((node) => (node === leader) !== flags.follower);
   const port = ports[at] ?? 0;
-  const load = () => closedLoop({ url: leader.url, calls: calls(), clients, seconds });
+  const keys = Array.from({ length: KEYS }, (_, number) => keyOf(number));
+  if (flags.gets) await Promise.all(keys.map((key) => leader.client.put(key, VALUE)));
+  const json = flags.gets ? undefined : JSON.stringify(VALUE);
+  const requests = keys.map((key) => httpRequestOf({}, key, json));
+  const connect = () => HttpCaller.connect({ url: leader.url, tls: {} });
+  const load = () =>
+    callLoop({ connect, calls: () => anyOf(requests), clients, inFlight: 1, seconds });
   // Warms up: compilation and the first garbage collections are not typical of a running node.
   await load();
   let rate = 0;
@@ -82,7 +82,6 @@ async function profile(): Promise<number> {
     console.log(`${(100 * us / total).toFixed(1).padStart(5)} % ${each} us  ${name}`);
   }
   if (!flags.gets) await printSpans(leader.url, load);
-  return 0;
 }
 
 /** Prints the `Server-Timing` of single writes during the load. */
@@ -106,12 +105,4 @@ async function printSpans(url: string, load: () => Promise<unknown>): Promise<vo
   for (const [name, all] of spans) {
     console.log(`${quantile(all.toSorted((a, b) => a - b), 0.5).toFixed(2).padStart(8)}  ${name}`);
   }
-}
-
-function calls() {
-  return Array.from({ length: KEYS }, (_, number) => ({
-    method: flags.gets ? "GET" : "PUT",
-    path: `/v1/kv/key-${number}`,
-    body: flags.gets ? "" : JSON.stringify({ value: VALUE }),
-  }));
 }
