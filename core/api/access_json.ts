@@ -1,5 +1,4 @@
-// The types of roles, tokens and the audit. `deno task build fields` writes their fields from the
-// table in operations/.
+// The types of roles, tokens and the audit. They repeat the fields of the table in operations/.
 
 import type { ResponseOf, TypeOf } from "./shape.ts";
 

@@ -1,5 +1,4 @@
-// The types of folders, searches and differences. `deno task build fields` writes their fields from
-// the table in operations/.
+// The types of folders, searches and differences. They repeat the fields of the table in operations/.
 
 import type { ResponseOf, TypeOf } from "./shape.ts";
 

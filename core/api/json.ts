@@ -1,6 +1,6 @@
-// Names for the types of the table of operations. `deno task build fields` writes their fields from
-// that table, here and wherever else a published type extends one of its types. Edit them in
-// operations/.
+// Names for the types of the table of operations. `deno doc` evaluates no types, so a published type
+// repeats the fields that it has from operations/: an interface in its body, where `extends` checks
+// them, and an alias or a method in its doc comment.
 
 import type { OPERATIONS } from "./operations.ts";
 import type { Json, ResponseOf, TypeOf } from "./shape.ts";

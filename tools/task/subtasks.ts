@@ -29,10 +29,6 @@ export const SUBTASKS = {
     ],
     binary: ["Write dist/raftkv, the command line as a binary", "run -A tools/compile/main.ts"],
     archives: ["Write an archive of the binary for each system", "run -A tools/archives.ts"],
-    fields: [
-      "Copy the fields of results from the table to their types",
-      "run -A tools/result_fields/main.ts",
-    ],
     npm: ["Write the npm packages into dist/npm", "run -A tools/npm/main.ts"],
     pages: ["Build the dashboard and the playground that nodes serve", "run -A tools/page/main.ts"],
     "real-std": [
