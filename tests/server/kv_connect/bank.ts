@@ -1,6 +1,7 @@
 // Transfers and counters by Deno's own client, with a book of what it was told.
 
-import { assert, assertEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
+import { Tally } from "../../../sim/nodes/workloads/checkers/tally.ts";
 import { until } from "../../support/harness/until.ts";
 
 const ACCOUNTS = 8;
@@ -8,8 +9,7 @@ const ACCOUNTS = 8;
 /** Writes until it is audited. Each write has a receipt of its own, which counts its executions. */
 export class Bank {
   readonly #kv: Deno.Kv;
-  /** The answer to each write: whether it was applied, or null after an error. */
-  readonly #told: (boolean | null)[] = [];
+  readonly #receipts: Tally[] = [];
   readonly #workers: Promise<void>[];
   #isOpen = true;
   readonly errors: string[] = [];
@@ -21,8 +21,8 @@ export class Bank {
 
   /** Waits for further writes. */
   async progress(): Promise<void> {
-    const goal = this.#told.length + 50;
-    await until("further writes", () => this.#told.length >= goal);
+    const goal = this.#receipts.length + 50;
+    await until("further writes", () => this.#receipts.length >= goal);
   }
 
   /** Stops, and fails if money is lost, or a write was applied otherwise than its answer says. */
@@ -38,18 +38,15 @@ export class Bank {
     const counts = new Map(
       await Array.fromAsync(receipts, ({ key, value }) => [key[1], Number(value.value)] as const),
     );
-    for (const [id, told] of this.#told.entries()) {
-      const count = counts.get(id) ?? 0;
-      assert(
-        told === null ? count <= 1 : count === Number(told),
-        `Write ${id} was told ${told} and applied ${count} times`,
-      );
+    for (const [id, receipt] of this.#receipts.entries()) {
+      await receipt.read(() => Promise.resolve(counts.get(id) ?? 0));
     }
   }
 
   async #work(transfers: boolean): Promise<void> {
     while (this.#isOpen) {
-      const id = this.#told.push(null) - 1;
+      const receipt = new Tally("exactlyOnce");
+      const id = this.#receipts.push(receipt) - 1;
       try {
         const atomic = this.#kv.atomic().sum(["receipt", id], 1n);
         if (transfers) {
@@ -62,7 +59,7 @@ export class Bank {
             (to.value ?? 0) + id,
           );
         }
-        this.#told[id] = (await atomic.commit()).ok;
+        await receipt.add(async () => (await atomic.commit()).ok);
       } catch (error) {
         this.errors.push(`${error}`);
       }
