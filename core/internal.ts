@@ -6,6 +6,15 @@
 
 export { exchangeUrls } from "./raft/membership.ts";
 export { ContentsOutvotedError } from "./raft/errors.ts";
+export {
+  type Facts,
+  judge,
+  type ListedNode,
+  type MemberList,
+  type OwnMembership,
+  type Stop,
+  type Verdict,
+} from "./identity/verdict.ts";
 export { isIncomingVoter } from "./raft/configuration.ts";
 export {
   APPLIED_VERSION,

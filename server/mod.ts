@@ -31,11 +31,9 @@ export {
 } from "./config/config_sources.ts";
 export { LISTENER_LIMITS, type ListenerLimits } from "./config/connection_limits.ts";
 export { PortTakenError } from "./host/host.ts";
-export { JoinRefusedError } from "./membership/join.ts";
+export { JoinRefusedError, NotAMemberError, RunsTwiceError } from "./membership/stop_errors.ts";
 export type { NodeEvent } from "./monitor/node_events.ts";
-export { NotAMemberError } from "./membership/not_a_member_error.ts";
 export type { RunningNode } from "./node/running_node.ts";
-export { RunsTwiceError } from "./membership/runs_twice.ts";
 export { StateDivergedError } from "@raftkv/core/replica";
 export type { LeaderTime, StateMachine, StateRestorer } from "@raftkv/core/replica";
 export { type MachineLimit, type MachineNode, startMachine } from "./node/start_machine.ts";

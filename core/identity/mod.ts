@@ -12,33 +12,22 @@
  * | directories of a member | random, one for each      | another store   | the same store |
  * | beginning of a term     | its entry, from version 9 | another history | one history    |
  *
- * A missing fact is no difference. Only the proofs below stop a node, and no node deletes its files.
+ * A missing fact is no difference. verdict.ts decides whether a node stops. The others judge so:
  *
  * | Who judges    | Evidence                                               | What follows           |
  * | ------------- | ------------------------------------------------------ | ---------------------- |
- * | an empty node | a listed member, or a peer that dials it, has the data | it heals, or is fenced |
- * |               | a listed member is silent                              | with healing, it waits |
- * | a member      | a peer of another store, or with another directory     | no link; both run      |
- * |               | a later committed list of the same store lacks it      | it exits               |
- * |               | a member that it never met knows its former directory  | it is fenced (1)       |
- * |               | the leader knows that it has acknowledged more         | it is fenced           |
- * |               | the leader has another history                         | it exits               |
- * |               | a process with its id and directory runs at its URL    | it does not start      |
- * | a sole voter  | peers with a quorum know its former directory          | it is fenced (1)       |
- * |               | the cluster in its settings exists without it          | it exits (1)           |
  * | any node      | a request names another store                          | it refuses             |
  * | a client      | another store at an endpoint that never had its own    | `different_clusters`   |
  * |               | another cluster behind all its proxies; its own serves | `different_clusters`   |
  * |               | another store at a member's URL; its own has a quorum  | it avoids that URL     |
- * |               | the same; its own has none, and was replaced (2)       | it changes its store   |
+ * |               | the same; its own has none, and was replaced (1)       | it changes its store   |
  * | `health`      | two stores, or two leaders that each confirm a quorum  | critical               |
  * | the schedule  | a backup of its store, and not of another history      | it may rotate          |
  * |               | one of another history, or of a lost store             | it stays; critical     |
  * |               | any other                                              | it stays; a warning    |
  * | a restore     | backups of several stores                              | the operator chooses   |
  *
- * 1. Unless its store was restored or recovered, which an operator does on purpose.
- * 2. The other store has a new cluster id, or more of the members respond for it. If it began empty, the
+ * 1. The other store has a new cluster id, or more of the members respond for it. If it began empty, the
  *    client's leases and locks end.
  *
  * @module
@@ -70,20 +59,11 @@ export {
 export {
   areTwoStores,
   continuesMembership,
+  isFromSelf,
   isRestored,
   type NodeView,
   rosterOf,
 } from "./roster.ts";
-export {
-  isFromSelf,
-  isListedCluster,
-  mayBeEmptiedFounder,
-  type MemberList,
-  mustYield,
-  type OwnMembership,
-  type Standing,
-  standingIn,
-} from "./member_list.ts";
 export {
   beganAnewAfter,
   compareWithBackup,

@@ -3,7 +3,7 @@
 
 import type { Member } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
-import { areTwoClusters, compareIds, compareStores, isOtherDirectory } from "./relation.ts";
+import { compareIds, compareStores, isOtherDirectory } from "./relation.ts";
 
 /** The members as one node knows them. */
 export interface Roster {
@@ -13,19 +13,6 @@ export interface Roster {
   readonly nodeId: NodeId;
   /** The members of its latest configuration. */
   readonly members: readonly Member[];
-}
-
-/** The reason why a node must not serve from its directory. */
-export interface Fence {
-  /**
-   * - `other_directory`: the witness knows the node by another directory.
-   * - `removed`: the node is empty, and the witness has removed it.
-   * - `restored`: the node is empty, and the witness belongs to a restored or recovered cluster.
-   * - `other_cluster`: the node is empty, and the witness has the data of some other cluster.
-   */
-  readonly kind: "other_directory" | "removed" | "restored" | "other_cluster";
-  /** The member that has the data. */
-  readonly witness: NodeId;
 }
 
 /** The response of a member to an empty node. */
@@ -56,18 +43,10 @@ export function namesOtherDirectories(a: readonly Member[], b: readonly Member[]
   return compareStores({ members: a }, { members: b }) === "other";
 }
 
-/**
- * Whether `witness` has the data of a store in which the node of `own` had another directory. Only a
- * member that the node's store has never met counts: any other was removed or superseded.
- */
-export function provesLoss(witness: Roster, own: Roster): boolean {
-  const member = memberIn(own, witness.nodeId);
-  if (member === undefined || member.incarnation !== undefined) return false;
-  const before = memberIn(witness, own.nodeId);
-  const now = memberIn(own, own.nodeId);
-  // An empty node derives the cluster's id from its settings, which need not give the id that it had.
-  const isSameNode = !areTwoClusters(witness, own) || before?.url === now?.url;
-  return isSameNode && compareIds(before?.incarnation, now?.incarnation) === "other";
+/** Whether a response comes from this node itself, or from a process on a copy of its directory. */
+export function isFromSelf(response: RosterAnswer, own: Roster): boolean {
+  return response.nodeId === own.nodeId && response.index > 0 &&
+    compareStores(own, response) !== "other";
 }
 
 /**
@@ -103,10 +82,7 @@ export function rosterOf({ clusterId, self, members }: NodeView): Roster {
 }
 
 function hasMet(roster: Roster, peer: Roster): boolean {
-  const known = memberIn(roster, peer.nodeId)?.incarnation;
-  return compareIds(known, memberIn(peer, peer.nodeId)?.incarnation) === "same";
-}
-
-function memberIn({ members }: Roster, id: NodeId): Member | undefined {
-  return members.find((member) => member.id === id);
+  const directoryIn = ({ members }: Roster) =>
+    members.find(({ id }) => id === peer.nodeId)?.incarnation;
+  return compareIds(directoryIn(roster), directoryIn(peer)) === "same";
 }

@@ -108,12 +108,8 @@ export type {
 } from "./repair_message.ts";
 export type { ChangeResult } from "./membership_change.ts";
 export type { ReadState } from "./pending_reads.ts";
-export {
-  namesOtherDirectories,
-  provesLoss,
-  RESTORED_INDEX_MIN,
-  type Roster,
-} from "../identity/roster.ts";
+export { namesOtherDirectories, RESTORED_INDEX_MIN, type Roster } from "../identity/roster.ts";
+export { provesLoss } from "../identity/verdict.ts";
 export type {
   LogHistory,
   SnapshotChunk,

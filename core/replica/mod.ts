@@ -6,11 +6,12 @@
 
 export {
   type EmptyNode,
+  type Fence,
   type HealingStep,
   nextHealingStep,
   type Survey,
-} from "../identity/empty_node.ts";
-export type { Fence, RosterAnswer } from "../identity/roster.ts";
+} from "../identity/verdict.ts";
+export type { RosterAnswer } from "../identity/roster.ts";
 export { healingChange } from "./healing.ts";
 export type {
   ContentAgreement,

@@ -2,15 +2,8 @@
 
 import type { Member } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
-import { objectionIn } from "../identity/empty_node.ts";
-import {
-  areTwoStores,
-  type Fence,
-  isRestored,
-  provesLoss,
-  type Roster,
-  type RosterAnswer,
-} from "../identity/roster.ts";
+import type { Roster, RosterAnswer } from "../identity/roster.ts";
+import { type Fence, judge } from "../identity/verdict.ts";
 import type { Input } from "./messages.ts";
 import type { Replica } from "./replica.ts";
 
@@ -76,8 +69,8 @@ export class SecondStoreGuard {
 
   /** Takes the response from the URL of a member that was asked; null if there was none. */
   onAnswer(member: NodeId, answer: RosterAnswer | null): void {
-    const kind = answer === null ? null : objectionIn(answer, { member, own: this.roster });
-    if (kind !== null) return this.fence({ kind, witness: member });
+    const verdict = answer && judge({ kind: "roster", own: this.roster, member, answer });
+    if (verdict?.action === "fence") return this.fence(verdict.reason);
     this.#awaited.delete(member);
     if (this.#awaited.size === 0) this.onWaitOver();
   }
@@ -90,12 +83,10 @@ export class SecondStoreGuard {
 
   /** Takes the roster of a peer that has proven its identity. Returns whether the two may link. */
   onRoster(peer: Roster): boolean {
-    const { roster } = this;
-    const isOnPurpose = isRestored(this.#options.replica.configurationIndex);
-    if (!isOnPurpose && provesLoss(peer, roster)) {
-      this.fence({ kind: "other_directory", witness: peer.nodeId });
-    }
-    return !areTwoStores(roster, peer);
+    const own = { ...this.roster, index: this.#options.replica.configurationIndex };
+    const { action, reason } = judge({ kind: "handshake", own, peer });
+    if (action === "fence") this.fence(reason);
+    return reason === "no_proof";
   }
 
   /** Fences the node: it gets no further message. */

@@ -2,26 +2,19 @@
 // cluster exists, and then replaces its former self.
 
 import type { MemberJson } from "@raftkv/core/api";
-import { areTwoClusters } from "@raftkv/core/identity/internal";
+import { judge } from "@raftkv/core/internal";
 import { hasName, type Member } from "@raftkv/core/raft";
-import { type EmptyNode, nextHealingStep, type Survey } from "@raftkv/core/replica";
+import type { EmptyNode, Survey } from "@raftkv/core/replica";
 import type { NodeConfig } from "../config/config.ts";
-import { checkListedUrl, isListedUrl } from "./advertised_url.ts";
-import {
-  askToHeal,
-  type Joined,
-  JoinRefusedError,
-  type JoinRequest,
-  pauseAfter,
-  problemReporter,
-} from "./join.ts";
+import { checkListedUrl, isListedUrl } from "./listed_cluster.ts";
+import { askToHeal, type Joined, type JoinRequest, pauseAfter, problemReporter } from "./join.ts";
 import {
   askMembers,
   type MembersClientOptions,
   type MembersResult,
   rosterIn,
 } from "./members_client.ts";
-import { RECOVER } from "./not_a_member_error.ts";
+import { explainOtherCluster, RECOVER, throwIfStopped } from "./stop_errors.ts";
 
 /** An empty node, and the members in its settings. */
 export interface HealRequest
@@ -55,12 +48,13 @@ export async function healEmptyNode(request: HealRequest): Promise<Joined | null
         return { member, answer: result.kind === "empty" ? "empty" : rosterIn(result) };
       }),
     );
-    const step = nextHealingStep(node, surveys);
-    if (step.kind === "first_start") {
+    const verdict = judge({ kind: "survey", own: node, surveys, leaders: leadersAmong(results) });
+    throwIfStopped(verdict, node.id);
+    if (verdict.action === "continue") {
       checkListedUrl(request.config, node.id);
       return null;
     }
-    if (step.kind === "wait") checkNoOtherLeader(node, results);
+    const step = verdict.reason;
     const outcome = step.kind === "wait"
       ? { url: step.member.url, problem: whyWaiting(results.get(step.member)!) }
       : await rejoin(request, { round, witnesses: step.witnesses, results });
@@ -101,27 +95,16 @@ async function rejoin(
   return typeof joined === "string" ? { url, problem: joined } : joined;
 }
 
-/**
- * Ends the wait of a node that no listed member knows, if one of them leads another cluster. A follower's
- * log may be behind, but a leader that does not know the node will not come to know it.
- */
-function checkNoOtherLeader(
-  node: EmptyNode,
-  results: ReadonlyMap<Member, MembersResult>,
-): void {
-  for (const [{ url }, result] of results) {
-    if (result.kind !== "responded" || !areTwoClusters(result.response, node)) continue;
-    if (result.from === null || result.response.leaderId !== result.from) continue;
-    throw new JoinRefusedError(`${url}: ${whyWaiting(result)}`);
-  }
+function leadersAmong(results: ReadonlyMap<Member, MembersResult>) {
+  return [...results].flatMap(([{ url }, result]) =>
+    result.kind === "responded" && result.from !== null && result.response.leaderId === result.from
+      ? { url, clusterId: result.response.clusterId }
+      : []
+  );
 }
 
 function whyWaiting(result: MembersResult): string {
-  if (result.kind === "responded") {
-    return `It belongs to cluster ${result.response.clusterId}, which does not know this node. ` +
-      "To add the node to that cluster, start it with --join in place of --id and --cluster. If " +
-      "not, compare --cluster of both";
-  }
+  if (result.kind === "responded") return explainOtherCluster(result.response);
   const isDenied = result.kind === "refused" && result.error.code === "unauthenticated";
   if (isDenied) {
     return "It refuses this node, which needs the cluster secret and, with TLS, a certificate from " +

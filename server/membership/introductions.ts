@@ -1,13 +1,29 @@
 // Lets members find each other although the log of one is behind, with or without a leader.
+//
+// Of a connected majority, the node with the most up-to-date log can win an election if the others
+// link with it. So a configuration is newer if its log is more up to date, as in a vote (§5.4.1).
+// That also orders a configuration that was overwritten, and one whose entry is compacted.
 
 import type { Transport } from "@raftkv/core";
 import {
+  areTwoStores,
+  continuesMembership,
+  type NodeView,
+  rosterOf,
+} from "@raftkv/core/identity/internal";
+import {
+  type Configuration,
+  indexBefore,
+  isUpToDate,
   isVoter,
+  type LogIndex,
   type LogPosition,
   type Member,
   type NodeId,
+  POSITION_ZERO,
   type RaftTiming,
 } from "@raftkv/core/raft";
+import type { Replica } from "@raftkv/core/replica";
 import { MESH_LIMITS } from "@raftkv/transport";
 import type {
   Introduction,
@@ -15,17 +31,16 @@ import type {
   ProvenIntroduction,
 } from "@raftkv/transport/internal";
 import { parseNodeId, parseNodeUrl } from "../config/cluster_list.ts";
-import {
-  type AdmittingNode,
-  isBehind,
-  isOfOtherStore,
-  mayAdmit,
-  shownConfigurationOf,
-} from "./admission.ts";
 import type { PeerConnections } from "./peer_connections.ts";
 
 /** Dependencies of the introductions. */
-export interface IntroductionsOptions extends AdmittingNode {
+export interface IntroductionsOptions {
+  readonly clusterId: string;
+  /** Identifies the node's data directory; undefined without one. */
+  readonly incarnation: string | undefined;
+  /** The URL under which others reach the node. */
+  readonly url: string;
+  readonly replica: Replica<unknown>;
   readonly timing: RaftTiming;
   readonly transport: Pick<Transport, "isUp">;
   readonly connections: PeerConnections;
@@ -80,22 +95,31 @@ export class Introductions implements IntroductionRounds {
   }
 
   onIntroduction(sender: ProvenIntroduction): void {
-    const { from: id, incarnation, position } = sender;
+    const { from: id, incarnation, position, configuration: { members } } = sender;
     if (parseNodeId(id) === null) return;
     this.#options.onHeard(sender);
-    if (isOfOtherStore(this.#options, sender)) return;
+    const { clusterId, replica } = this.#options;
+    const directory = incarnation === null ? {} : { incarnation };
+    const peer = { clusterId, self: { id, url: sender.url, ...directory }, members };
+    if (areTwoStores(rosterOf(this.#own), rosterOf(peer))) return;
     for (const url of sender.memberUrls) {
       if (this.#heardUrls.size < HEARD_URLS_MAX && isNodeUrl(url)) this.#heardUrls.add(url);
     }
     if (isNodeUrl(sender.url)) this.#options.connections.addUrl({ id, url: sender.url });
-    if (!mayAdmit(this.#options, sender)) return;
-    const { url } = sender.configuration.members.find((member) => member.id === id)!;
-    const member = { id, url, ...incarnation === null ? {} : { incarnation } };
+    if (!isBehind(replica, position) || !continuesMembership(peer, this.#own)) return;
+    const { url } = members.find((member) => member.id === id)!;
+    const member = { id, url, ...directory };
     this.#admitted.delete(id);
     this.#admitted.set(id, { member, position });
     const [oldest = id] = this.#admitted.keys();
     if (this.#admitted.size > ADMITTED_MAX) this.#admitted.delete(oldest);
     this.#connect();
+  }
+
+  get #own(): NodeView {
+    const { clusterId, incarnation, url, replica } = this.#options;
+    const self = { id: replica.id, url, ...incarnation === undefined ? {} : { incarnation } };
+    return { clusterId, self, members: replica.members };
   }
 
   /** Whether the node lacks a leader, or may: a learner does not notice that its leader stepped down. */
@@ -127,6 +151,54 @@ export class Introductions implements IntroductionRounds {
 /** Returns the pause between two rounds of introductions, in milliseconds. */
 export function introductionPauseMs({ electionTimeoutMsMin }: RaftTiming): number {
   return Math.max(electionTimeoutMsMin / 2, MESH_LIMITS.delayMsMax);
+}
+
+/**
+ * Returns the latest configuration that names the node, and the last entry at which it applies. A
+ * voter whose removal is not committed may be the only one that can win (M-7), so it shows the
+ * configuration before. Any other node that is not named shows position zero, which nobody admits.
+ */
+function shownConfigurationOf(
+  replica: Replica<unknown>,
+): Pick<Introduction, "configuration" | "position"> {
+  const { id, configuration, configurationIndex, isConfigurationCommitted, damage } = replica;
+  if (memberIn(configuration, id) !== undefined) {
+    return { configuration, position: knownPositionOf(replica) };
+  }
+  if (!isConfigurationCommitted && !damage.isStateLost) {
+    const index = indexBefore(configurationIndex);
+    const before = replica.configurationAt(index);
+    if (memberIn(before, id) !== undefined) {
+      return { configuration: before, position: positionAt(replica, index) };
+    }
+  }
+  return { configuration, position: POSITION_ZERO };
+}
+
+/** Whether the log of a node is less up to date than one that ends at `position`. */
+function isBehind(replica: Replica<unknown>, position: LogPosition): boolean {
+  return !isUpToDate(knownPositionOf(replica), position);
+}
+
+/**
+ * Returns the last entry at which the node knows that its configuration applies. A lost entry or
+ * snapshot may have held a later one.
+ */
+function knownPositionOf(replica: Replica<unknown>): LogPosition {
+  const { configurationIndex, damage } = replica;
+  if (damage.isStateLost && replica.termAt(configurationIndex) === null) return POSITION_ZERO;
+  const lost = damage.lost.find(({ index }) => index > configurationIndex);
+  const index = lost === undefined ? replica.status().lastIndex : indexBefore(lost.index);
+  return positionAt(replica, index);
+}
+
+function positionAt(replica: Replica<unknown>, index: LogIndex): LogPosition {
+  const term = replica.termAt(index);
+  return term === null ? POSITION_ZERO : { index, term };
+}
+
+function memberIn({ members }: Configuration, id: NodeId): Member | undefined {
+  return members.find((member) => member.id === id);
 }
 
 function isNodeUrl(text: string): boolean {

@@ -1,7 +1,7 @@
 // Joins a cluster: a new node asks any member to add it and gets its id from the cluster.
 
 import type { MemberJson, MembersAnswer } from "@raftkv/core/api";
-import { type OwnMembership, standingIn } from "@raftkv/core/identity/internal";
+import { judge, type MemberList, type OwnMembership } from "@raftkv/core/internal";
 import {
   configurationOf,
   type DurableState,
@@ -12,30 +12,9 @@ import {
 } from "@raftkv/core/raft";
 import { isDialable } from "../config/cluster_list.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import {
-  askMembers,
-  memberListIn,
-  type MembersClientOptions,
-  membersIn,
-  type MembersResult,
-} from "./members_client.ts";
-import { removedError } from "./not_a_member_error.ts";
+import { askMembers, type MembersClientOptions, type MembersResult } from "./members_client.ts";
+import { JoinRefusedError, throwIfStopped } from "./stop_errors.ts";
 import { sleep } from "../host/clock.ts";
-
-/** The cluster refuses to add the node, and another attempt would fail, too. */
-export class JoinRefusedError extends Error {
-  /** The name of the class. */
-  override readonly name = "JoinRefusedError";
-
-  /**
-   * Builds the message.
-   *
-   * @param reason The cause, and what the operator can do.
-   */
-  constructor(reason: string) {
-    super(`Cannot join the cluster: ${reason}`);
-  }
-}
 
 /** A request to join. */
 export interface JoinRequest extends MembersClientOptions {
@@ -72,10 +51,10 @@ export async function joinCluster(request: JoinRequest): Promise<Joined> {
   return await retry(request, async (url) => {
     const result = await askMembers(url, { ...request, timeoutMs: REQUEST_MS });
     if (result.kind !== "responded") return problemOf(result);
-    const { response } = result;
+    const { response, list } = result;
     const hidden = response.members.find((member) => !isDialable(member.url));
     if (hidden !== undefined) return hiddenProblem(hidden);
-    if (!hasProbed) await warnOfUnreachable(response, request);
+    if (!hasProbed) await warnOfUnreachable(list, request);
     hasProbed = true;
     const isLost = response.members.some((member) =>
       member.url === own && member.incarnation !== undefined && member.id !== replaces
@@ -84,7 +63,7 @@ export async function joinCluster(request: JoinRequest): Promise<Joined> {
     const member = ownMember(request, response);
     if (member !== null) {
       // An uncommitted change can still be undone, and with it the node's id.
-      return response.committed ? joinedAs(member, response) : "Another change is not finished";
+      return response.committed ? joinedAs(member, list) : "Another change is not finished";
     }
     const body = replaces === null
       ? { add: [{ url: own }] }
@@ -97,7 +76,7 @@ export async function joinCluster(request: JoinRequest): Promise<Joined> {
     }
     if (change.kind !== "responded") return problemOf(change);
     const added = ownMember(request, change.response);
-    return added === null ? REMOVED_AGAIN : joinedAs(added, change.response);
+    return added === null ? REMOVED_AGAIN : joinedAs(added, change.list);
   });
 }
 
@@ -127,7 +106,7 @@ export async function askToHeal(
   }
   if (result.kind !== "responded") return problemOf(result);
   const added = unusedMemberAt(url, result.response);
-  return added === undefined ? REMOVED_AGAIN : joinedAs(added, result.response);
+  return added === undefined ? REMOVED_AGAIN : joinedAs(added, result.list);
 }
 
 /**
@@ -143,7 +122,8 @@ export async function findMembers(
   const { urls, onEvent } = request;
   const { clusterId, self } = node;
   const isDamaged = isStateLost(recovered) || recovered.entries.some(isCorrupt);
-  const own = { ...node, isDamaged, storeId: null, configuration: configurationOf([]), index: 0 };
+  const configuration = configurationOf([]);
+  const own = { ...node, isDamaged, storeId: null, revision: null, configuration, index: 0 };
   const results = await Promise.all(urls.map(async (url) => {
     return { url, result: await askMembers(url, { ...request, timeoutMs: FIND_MS }) };
   }));
@@ -152,15 +132,15 @@ export async function findMembers(
       onEvent({ kind: "joining", url, problem: problemOf(result) });
       continue;
     }
-    const list = memberListIn(result.response);
-    const standing = standingIn(list, own);
-    if (standing === "other_store") {
+    const { list } = result;
+    const verdict = judge({ kind: "first_list", own, list });
+    throwIfStopped(verdict, self.id as NodeId);
+    if (verdict.reason === "member") return list.members;
+    if (verdict.reason === "other_store") {
       const problem =
         `It belongs to cluster ${list.clusterId}, and the data directory to ${clusterId}`;
       onEvent({ kind: "joining", url, problem });
     }
-    if (standing === "removed") throw removedError(self.id);
-    if (standing === "member") return list.members;
   }
   return [];
 }
@@ -204,8 +184,8 @@ export async function pauseAfter(
  * Warns of the members whose URLs do not lead to them. A leader dials the new node, so a wrong URL of its
  * own would show only at its next start.
  */
-async function warnOfUnreachable(response: MembersAnswer, request: JoinRequest): Promise<void> {
-  const others = membersIn(response).filter(({ id, url, incarnation }) =>
+async function warnOfUnreachable({ members }: MemberList, request: JoinRequest): Promise<void> {
+  const others = members.filter(({ id, url, incarnation }) =>
     incarnation !== undefined && id !== request.replaces && url !== request.url
   );
   await Promise.all(others.map(async ({ id, url }) => {
@@ -250,8 +230,8 @@ function unusedMemberAt(url: string, { members }: MembersAnswer): MemberJson | u
   );
 }
 
-function joinedAs({ id }: MemberJson, response: MembersAnswer): Joined {
-  return { clusterId: response.clusterId, nodeId: id as NodeId, members: membersIn(response) };
+function joinedAs({ id }: MemberJson, { clusterId, members }: MemberList): Joined {
+  return { clusterId, nodeId: id as NodeId, members };
 }
 
 /**

@@ -1,8 +1,8 @@
 // Reads or changes the members of a cluster over HTTP, for a node that no member is connected to.
 
 import type { FailureBody, MembersAnswer, MembersBody } from "@raftkv/core/api";
-import { isFromSelf, type MemberList } from "@raftkv/core/identity/internal";
-import type { Member, NodeId, Roster } from "@raftkv/core/raft";
+import type { MemberList } from "@raftkv/core/internal";
+import type { Member, NodeId } from "@raftkv/core/raft";
 import type { RosterAnswer } from "@raftkv/core/replica";
 import { UnansweredLookupError } from "@raftkv/transport/internal";
 import * as z from "zod";
@@ -19,9 +19,9 @@ export type MembersResult =
   | {
     readonly kind: "responded";
     readonly response: MembersAnswer;
+    /** The same, with the members of a configuration. Only that of a linearizable read is proof. */
+    readonly list: MemberList;
     readonly from: NodeId | null;
-    /** The revision of that node, if it sent one. */
-    readonly revision: number | null;
   }
   | {
     readonly kind: "refused";
@@ -110,35 +110,30 @@ async function send(
   }
 }
 
-/** Returns whether the node of this roster, or a copy of it, answers at a URL. */
-export async function isNodeAt(
+/** Asks the node at a URL for the members in its own log; null if it names none. */
+export async function askRoster(
   url: string,
-  node: Roster,
-  client: MembersClientOptions & { readonly timeoutMs: number },
-): Promise<boolean> {
-  const response = rosterIn(await askMembers(url, { ...client, isStale: true }));
-  return response !== null && isFromSelf(response, node);
+  request: MembersRequest,
+): Promise<RosterAnswer | null> {
+  return rosterIn(await askMembers(url, { ...request, isStale: true }));
 }
 
 /** Returns the roster in a result; null if the node did not send one. */
 export function rosterIn(result: MembersResult): RosterAnswer | null {
   if (result.kind !== "responded" || result.from === null) return null;
-  const { clusterId, index } = result.response;
-  return { clusterId, nodeId: result.from, index, members: membersIn(result.response) };
+  const { clusterId, index, members } = result.list;
+  return { clusterId, nodeId: result.from, index, members };
 }
 
-/** Returns the list in the response to a linearizable read. */
-export function memberListIn(response: MembersAnswer): MemberList {
-  return { ...response, members: membersIn(response) };
-}
-
-/** Converts the members of a response to those of a configuration. */
-export function membersIn({ members }: MembersAnswer): readonly Member[] {
-  return members.map(({ id, url, incarnation }) => ({
+function listIn(response: MembersAnswer, headers: Headers): MemberList {
+  const { clusterId, storeId = null, index, committed } = response;
+  const revision = Number(headers.get("raftkv-revision")) || null;
+  const members = response.members.map(({ id, url, incarnation }): Member => ({
     id: id as NodeId,
     url,
     ...incarnation === undefined ? {} : { incarnation },
   }));
+  return { clusterId, storeId, revision, index, committed, members };
 }
 
 /** Added to the timeout of the request, for the response to arrive. */
@@ -146,11 +141,11 @@ const TRANSFER_MS = 1_000;
 
 function parseResult(text: string, headers: Headers): MembersResult {
   const from = parseNodeId(headers.get("raftkv-node") ?? "");
-  const revision = Number(headers.get("raftkv-revision")) || null;
   const json = parseJson(text);
   const parsed = MEMBERS.safeParse(json);
   if (parsed.success) {
-    return { kind: "responded", response: parsed.data as MembersAnswer, from, revision };
+    const response = parsed.data as MembersAnswer;
+    return { kind: "responded", response, list: listIn(response, headers), from };
   }
   const failure = FAILURE.safeParse(json);
   return failure.success

@@ -6,19 +6,12 @@
 // can have two leaders. And a node that was away has an old list of members, so no leader may be in
 // touch with it.
 //
-// Every data directory therefore has a random incarnation, which the configuration records. At its
-// start (../node/find_place.ts) a node takes its id from its directory. With an empty directory it
-// does one of these:
-//
-// - It bootstraps a cluster with the members in its settings.
-// - It joins (join.ts). The cluster draws a random id and adds a learner, which the node recognizes
-//   by its URL. The file `joining` tells a later start with an empty log to ask again, and not to
-//   bootstrap.
-// - It heals (heal.ts): it joins as `NAME.RANDOM`, in place of its former self. It bootstraps only
-//   after every listed member has responded, since a majority of empty nodes proves nothing.
+// Every data directory therefore has a random incarnation, which the configuration records.
+// ../node/start_node.ts gives a node its place, and core/identity/verdict.ts decides that it has
+// lost it.
 //
 // This file starts the tasks of a running node. They choose its peers (peer_connections.ts), find
-// members that its log does not name yet (introductions.ts, admission.ts), correct its URL
+// members that its log does not name yet (introductions.ts), correct its URL
 // (advertised_url.ts), and ask whether it is still a member (removal_check.ts).
 //
 // Invariants:
@@ -34,24 +27,23 @@
 // A node trusts the response at a member's URL. Whoever can respond there can stop the node, but
 // cannot corrupt it. `https:` URLs prevent that.
 
+import { isFromSelf } from "@raftkv/core/identity/internal";
+import { judge } from "@raftkv/core/internal";
 import type { Configuration, Member, NodeId, RaftTiming } from "@raftkv/core/raft";
-import type { Fence, Input, Replica } from "@raftkv/core/replica";
+import type { Input } from "@raftkv/core/replica";
 import type { SocketMesh } from "@raftkv/transport/internal";
-import type { NodeEvent } from "../monitor/node_events.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { AdvertisedUrlUpdater } from "./advertised_url.ts";
 import { Introductions } from "./introductions.ts";
 import { LearnerProgressReporter } from "./learner_progress.ts";
-import { watchListedCluster } from "./listed_cluster.ts";
-import { isNodeAt, type MembersClientOptions } from "./members_client.ts";
-import type { NotAMemberError } from "./not_a_member_error.ts";
+import { askRoster } from "./members_client.ts";
 import { PeerConnections } from "./peer_connections.ts";
-import { RemovalCheck } from "./removal_check.ts";
+import { RemovalCheck, type RemovalCheckOptions } from "./removal_check.ts";
+import { watchListedCluster } from "./start_checks.ts";
 
 /** Dependencies of the tasks. */
-export interface MembershipTaskOptions extends MembersClientOptions {
-  readonly clusterId: string;
-  readonly replica: Replica<unknown>;
+export interface MembershipTaskOptions
+  extends Omit<RemovalCheckOptions, "onFound" | "onMembers" | "pauseMs"> {
   readonly transport: SocketMesh;
   readonly service: Pick<
     KvService,
@@ -60,29 +52,14 @@ export interface MembershipTaskOptions extends MembersClientOptions {
   readonly timing: RaftTiming;
   /** Hands an input to the replica. */
   readonly push: (input: Input) => void;
-  /** Identifies the node's data directory; undefined without one. */
-  readonly incarnation: string | undefined;
   /** Whether other nodes can connect to this one. */
   readonly hasPort: boolean;
-  /** The URL under which others reach the node. */
-  readonly url: string;
-  /** Whether the operator set that URL with `--advertise`. */
-  readonly isAdvertised: boolean;
   /** The members in the node's settings, which may be out of date. */
   readonly listed: readonly Member[];
+  /** The id of the cluster that those would found. */
+  readonly listedClusterId: string;
   /** Members that another node named while the log names none. */
   readonly knownMembers: readonly Member[];
-  /** URLs of nodes that may know the members. */
-  readonly urls: readonly string[];
-  /** Ends all tasks when it is aborted. */
-  readonly signal: AbortSignal;
-  readonly onEvent: (event: NodeEvent) => void;
-  /** Called if the listed members belong to another cluster than the node's data. */
-  readonly onOtherCluster: (error: unknown) => void;
-  /** Called if the cluster has removed the node; may be called again until the node has ended. */
-  readonly onRemoved: (error: NotAMemberError) => void;
-  /** Called if the node must yield to members that know it by another directory. */
-  readonly onFenced: (fence: Fence) => void;
 }
 
 /**
@@ -92,9 +69,10 @@ export interface MembershipTaskOptions extends MembersClientOptions {
  *   leader have changed.
  */
 export function startMembershipTasks(options: MembershipTaskOptions): () => void {
-  const { clusterId, replica, service, isAdvertised, listed, signal, onEvent } = options;
+  const { clusterId, replica, service, isAdvertised, signal, onEvent } = options;
   const { clock } = options.host;
   const timeoutMs = REQUEST_MS;
+  const roster = () => ({ clusterId, nodeId: replica.id, members: replica.members });
   const peers = new PeerConnections({
     ...options,
     clock,
@@ -109,11 +87,11 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
       url: options.url,
       isAdvertised,
       signal,
-      isOwn: (url) =>
-        isNodeAt(url, { clusterId, nodeId: replica.id, members: replica.members }, {
-          ...options,
-          timeoutMs,
-        }),
+      isOwn: async (url) => {
+        const own = roster();
+        const answer = await askRoster(url, { ...options, timeoutMs });
+        return answer !== null && isFromSelf(answer, own);
+      },
       move: (move, expectedIndex) => {
         const change = { add: [], remove: [], promote: [], move };
         return service.changeMembership({ change, expectedIndex }, { timeoutMs });
@@ -123,11 +101,9 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
     learnerProgressOf(options),
   ];
   const { snapshotIndex } = replica.status();
-  watchListedCluster(
-    () => ({ clusterId, listed, known: replica.members, nodeId: replica.id, snapshotIndex }),
-    options,
-  ).catch((error) => {
-    if (!signal.aborted) options.onOtherCluster(error);
+  const listed = { clusterId: options.listedClusterId, members: options.listed };
+  watchListedCluster(() => ({ ...roster(), snapshotIndex, listed }), options).catch((error) => {
+    if (!signal.aborted) options.onVerdict(judge({ kind: "failure", error }));
   });
 
   let configuration: Configuration | null = null;

@@ -3,29 +3,12 @@
 // a store of its own. Both have to ask, and no election waits for the response.
 
 import type { Transport } from "@raftkv/core";
-import {
-  mayBeEmptiedFounder,
-  type MemberList,
-  mustYield,
-  type OwnMembership,
-  standingIn,
-} from "@raftkv/core/identity/internal";
+import { judge, type MemberList, type OwnMembership, type Verdict } from "@raftkv/core/internal";
 import type { Member } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import type { ProvenIntroduction } from "@raftkv/transport/internal";
-import {
-  askMembers,
-  memberListIn,
-  type MembersClientOptions,
-  type MembersResult,
-} from "./members_client.ts";
-import {
-  type NotAMemberError,
-  OTHER_STORE,
-  otherDirectoryError,
-  removedError,
-  type Yielding,
-} from "./not_a_member_error.ts";
+import { askMembers, type MembersClientOptions, type MembersResult } from "./members_client.ts";
+import { OTHER_STORE } from "./stop_errors.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import { repeat } from "../host/clock.ts";
 
@@ -52,10 +35,8 @@ export interface RemovalCheckOptions extends MembersClientOptions {
   readonly onMembers: (members: readonly Member[]) => void;
   /** Called with the id and URL of each node that answered such a search. */
   readonly onFound: (member: Member) => void;
-  /** Called if the node is not a member. */
-  readonly onRemoved: (error: NotAMemberError) => void;
-  /** Called if the node must yield to members that know it by another directory. */
-  readonly onFenced: (fence: Yielding) => void;
+  /** Carries out a verdict. It may get the same one again until the node has ended. */
+  readonly onVerdict: (verdict: Verdict) => void;
 }
 
 /**
@@ -90,23 +71,16 @@ export class RemovalCheck {
 
   /** Follows the log; to be called when the leader or the members changed. */
   update(): void {
-    const { replica, signal, onRemoved } = this.#options;
+    const { replica, signal, onVerdict } = this.#options;
     if (replica.leaderId !== null) this.#roundsWithoutLeader = 0;
-    if (replica.isRemoved && !signal.aborted) onRemoved(removedError(replica.id));
+    if (replica.isRemoved && !signal.aborted) onVerdict(judge({ kind: "removed" }));
   }
 
   /** Asks an authenticated peer for its quorum if it knows this node by another directory. */
-  onIntroduction({ from: witness, url, configuration }: ProvenIntroduction): void {
-    if (!mayBeEmptiedFounder(this.#own, configuration.members)) return;
-    this.#ask(url, (list, revision) => {
-      const { replica, service: { storeId }, onFenced } = this.#options;
-      if (!mustYield(this.#own, list)) return;
-      onFenced({
-        kind: "other_directory",
-        witness,
-        own: { storeId, revision: replica.status().revision, members: replica.members },
-        other: { storeId: list.storeId ?? null, revision, members: list.members },
-      });
+  onIntroduction({ from: witness, url, configuration: { members } }: ProvenIntroduction): void {
+    if (judge({ kind: "introduction", own: this.#own, members }).reason !== "doubt") return;
+    this.#ask(url, (list) => {
+      this.#options.onVerdict(judge({ kind: "rival_list", own: this.#own, witness, list }));
     });
   }
 
@@ -116,12 +90,14 @@ export class RemovalCheck {
 
   get #own(): OwnMembership {
     const { clusterId, service: { storeId }, replica, url, incarnation } = this.#options;
+    const { revision, commitIndex } = replica.status();
     return {
       clusterId,
       storeId,
+      revision,
       self: { id: replica.id, url, incarnation },
       configuration: replica.configuration,
-      index: Math.min(replica.configurationIndex, replica.status().commitIndex),
+      index: Math.min(replica.configurationIndex, commitIndex),
       isDamaged: replica.damage.isStateLost || replica.damage.lost.length > 0,
     };
   }
@@ -142,7 +118,7 @@ export class RemovalCheck {
     return this.#doubted.map(({ url }) => url);
   }
 
-  #ask(url: string, onList: (list: MemberList, revision: number | null) => void): void {
+  #ask(url: string, onList: (list: MemberList) => void): void {
     const { replica, transport, signal, onFound } = this.#options;
     if (url === this.#options.url || this.#asking.has(url)) return;
     this.#asking.add(url);
@@ -151,20 +127,19 @@ export class RemovalCheck {
       this.#asking.delete(url);
       if (signal.aborted) return;
       if (isFinal(result)) this.#doubted = this.#doubted.filter(({ id }) => id !== linked?.id);
-      if (result.kind === "responded") onList(memberListIn(result.response), result.revision);
+      if (result.kind === "responded") onList(result.list);
       const from = "from" in result ? result.from : null;
       if (this.#isSearching && from !== null && from !== replica.id) onFound({ id: from, url });
     }, ignoreAbort);
   }
 
   #onList(memberUrl: string, list: MemberList): void {
-    const { replica: { id }, url, onMembers, onRemoved } = this.#options;
-    const standing = standingIn(list, this.#own);
-    if (standing === "other_store") return this.#reportOtherStore(memberUrl);
+    const { onMembers, onVerdict } = this.#options;
+    const verdict = judge({ kind: "member_list", own: this.#own, list });
+    onVerdict(verdict);
+    if (verdict.reason === "other_store") return this.#reportOtherStore(memberUrl);
     this.#reported.delete(memberUrl);
-    if (standing === "removed") return onRemoved(removedError(id));
-    if (standing === "other_directory") return onRemoved(otherDirectoryError(id, url));
-    if (standing === "unknown" || !this.#isSearching) return;
+    if (verdict.reason !== "member" || !this.#isSearching) return;
     onMembers(list.members);
     this.#updateUrl(memberUrl, list).catch(ignoreAbort);
   }

@@ -57,13 +57,19 @@ export interface LoopParts {
   readonly incarnation: string | undefined;
 }
 
-/** Everything that a node consists of. */
-export interface NodeOptions<Result, Service extends NodeService<Result>>
-  extends Replicated<Result, Service> {
+/** The parts that a node has from the first step of its start. */
+export interface NodeResources {
   readonly host: Host;
   readonly config: NodeConfig;
+  /** The memory for large requests and responses. */
   readonly budget: ByteBudget;
   readonly credentials: Credentials;
+  readonly onEvent: (event: NodeEvent) => void;
+}
+
+/** Everything that a node consists of. */
+export interface NodeOptions<Result, Service extends NodeService<Result>>
+  extends NodeResources, Replicated<Result, Service> {
   readonly origins: Origins;
   readonly nodeId: NodeId;
   readonly clusterId: string;
@@ -80,5 +86,4 @@ export interface NodeOptions<Result, Service extends NodeService<Result>>
   /** The node's port; null if only its own program can reach it. */
   readonly listener: Listener | null;
   readonly store: Storage;
-  readonly onEvent: (event: NodeEvent) => void;
 }

@@ -6,7 +6,7 @@ import type { NodeId } from "@raftkv/core/raft";
 import { RaftKV } from "@raftkv/embed";
 import { ConfigError } from "@raftkv/server";
 import { Wording } from "../../../server/embed/wording.ts";
-import { explainFence } from "../../../server/membership/not_a_member_error.ts";
+import { explainFence } from "../../../server/membership/stop_errors.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 
 Deno.test("advice to a node without a place names options, and keeps the command that recovers", () => {

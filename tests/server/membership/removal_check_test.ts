@@ -50,8 +50,7 @@ function startCheck() {
     onEvent() {},
     onMembers() {},
     onFound() {},
-    onRemoved() {},
-    onFenced() {},
+    onVerdict() {},
   }).start();
   return async function asksAgainAfter(body: unknown): Promise<boolean> {
     clock.advance(2 * PAUSE_MS);

@@ -26,9 +26,9 @@ export const CONTENTS: readonly Mutant[] = [
   {
     row: "own 282",
     bug: "an outvoted node is not fenced",
-    file: "server/node/running_node.ts",
-    anchor: "this.#fence(explainOutvoted(member))",
-    replacement: "this.#release()",
+    file: "core/identity/verdict.ts",
+    anchor: "error instanceof ContentsOutvotedError",
+    replacement: "false",
     killer: nodeSeeds(["I74"], FOCUS),
   },
   {

@@ -176,7 +176,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
   {
     row: "own 20",
     bug: "empty nodes found a second store while a member with data answers",
-    file: "core/identity/empty_node.ts",
+    file: "core/identity/verdict.ts",
     anchor: "  if (isFromMember && provesLoss(",
     replacement: "  if (false && provesLoss(",
     killer: {
@@ -188,7 +188,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
   {
     row: "own 21",
     bug: "a second store serves on when a member with data returns",
-    file: "core/replica/second_store_guard.ts",
+    file: "core/identity/verdict.ts",
     anchor: "if (!isOnPurpose && provesLoss",
     replacement: "if (isOnPurpose && provesLoss",
     killer: {
@@ -200,7 +200,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
   {
     row: "own 120",
     bug: "healing nodes found a second store while the member with the data is silent",
-    file: "core/identity/empty_node.ts",
+    file: "core/identity/verdict.ts",
     anchor: "if (answer === null) unknown ??= member;",
     replacement: "if (answer === null) continue;",
     killer: {

@@ -1,0 +1,198 @@
+// The errors of a node that stops itself, with the cause and the ways out. core/identity/verdict.ts
+// decides when it does.
+
+import { unreachable } from "@raftkv/core";
+import type { MemberList, OwnMembership, Stop, Verdict } from "@raftkv/core/internal";
+import type { Member, NodeId } from "@raftkv/core/raft";
+import { ConfigError } from "../config/config_sources.ts";
+
+/** The node is not a member of its cluster. It must not be started on the same data again. */
+export class NotAMemberError extends Error {
+  /** The name of the class. */
+  override readonly name = "NotAMemberError";
+  /** The node. */
+  readonly nodeId: string;
+
+  /**
+   * Builds the message.
+   *
+   * @param reason The cause, and what the operator can do.
+   */
+  constructor(nodeId: string, reason: string) {
+    super(`Node ${nodeId} is not a member of its cluster: ${reason}`);
+    this.nodeId = nodeId;
+  }
+}
+
+/** Another process, started earlier, is the same node. */
+export class RunsTwiceError extends Error {
+  /** The name of the class. */
+  override readonly name = "RunsTwiceError";
+
+  /**
+   * Builds the message.
+   *
+   * @param nodeId The node.
+   * @param found The start of a sentence about the other process: `n2 is connected to`.
+   */
+  constructor(nodeId: NodeId, found: string) {
+    super(
+      `Cannot run as ${nodeId}: ${found} an earlier process of ${nodeId}. This one has a copy of its ` +
+        "directory: start it as a new member with an empty one",
+    );
+  }
+}
+
+/** The cluster refuses to add the node, and another attempt would fail, too. */
+export class JoinRefusedError extends Error {
+  /** The name of the class. */
+  override readonly name = "JoinRefusedError";
+
+  /**
+   * Builds the message.
+   *
+   * @param reason The cause, and what the operator can do.
+   */
+  constructor(reason: string) {
+    super(`Cannot join the cluster: ${reason}`);
+  }
+}
+
+/** Ends a start by throwing the error of a verdict to stop. */
+export function throwIfStopped(
+  verdict: Verdict,
+  nodeId: NodeId,
+): asserts verdict is Exclude<Verdict, Stop> {
+  if (verdict.action === "continue" || verdict.action === "wait") return;
+  // A node may not know its URL before it has opened its port.
+  throw errorOf(verdict, { id: nodeId, url: "URL" });
+}
+
+/** Returns the error with which a node ends. */
+export function errorOf({ action, reason }: Stop, self: Member): unknown {
+  const { id } = self;
+  if (action === "fence") {
+    return "error" in reason ? reason.error : new NotAMemberError(id, explainFence(reason, self));
+  }
+  switch (reason.kind) {
+    case "failure":
+      return reason.error;
+    case "removed":
+      return new NotAMemberError(id, REMOVED);
+    case "fence_marker":
+      return new NotAMemberError(id, reason.explanation);
+    case "other_directory":
+      return new NotAMemberError(
+        id,
+        "The cluster knows it by another data directory. If that one is lost, replace the node by " +
+          `a new one with an empty directory: ${replaceCommand(self)}`,
+      );
+    case "earlier_process":
+      return new RunsTwiceError(id, `${reason.peer} is connected to`);
+    case "url_in_use":
+      return new RunsTwiceError(id, `${reason.url} still leads to`);
+    case "other_leader":
+      return new JoinRefusedError(`${reason.leader.url}: ${explainOtherCluster(reason.leader)}`);
+    case "listed_cluster_exists": {
+      const { member, own: { clusterId, listed } } = reason;
+      return new ConfigError(
+        "--cluster",
+        `${member.id} at ${member.url} is of cluster ${listed.clusterId}, but the data of this ` +
+          `node is of ${clusterId}: Correct the list, and keep this directory. ${LIST_ONLY_FOUNDS}`,
+      );
+    }
+    default:
+      return unreachable(reason);
+  }
+}
+
+/** Returns the text that a fenced directory keeps. */
+export function explainFence(
+  reason: Extract<Stop, { action: "fence" }>["reason"],
+  self: Member,
+): string {
+  const { id } = self;
+  const replace = replaceCommand(self);
+  switch (reason.kind) {
+    case "other_directory": {
+      const { witness, stores } = reason;
+      if (stores !== undefined) return explainYielding({ witness, ...stores }, self);
+      return `${witness} has the cluster's data and knows ${id} by another data directory. Start ` +
+        `${id} on that one if it exists. If a majority still has its data, replace the node, with ` +
+        `an empty directory: ${replace}. If not, stop all nodes, run ${RECOVER} on the directory ` +
+        `of ${witness}, and add the others with --join. Keep this directory if clients wrote to ` +
+        `it (${MANUAL})`;
+    }
+    case "restored":
+      return `Its directory is empty, and ${reason.witness} belongs to a cluster that was ` +
+        "restored or recovered. Delete the directory, then restore the same backup here, or start " +
+        "the node with --join in place of --cluster";
+    case "other_cluster":
+      return `Its directory is empty, and ${reason.witness} has the data of another cluster, so a ` +
+        `new store would hide that data. To add this node to the cluster of ${reason.witness}, ` +
+        "start it on an empty directory with --join in place of --id and --cluster. If a list is " +
+        "wrong, correct it and empty this directory";
+    case "removed":
+      return REMOVED;
+    case "set_back":
+      return "Its data directory was rolled back, and lacks entries that it has acknowledged. " +
+        `Start ${id} on the newer directory if that exists. Otherwise replace the node, with an ` +
+        `empty directory: ${replace}. If no other member has its data, run ${RECOVER} on this one`;
+    case "outvoted":
+      return "A majority had other contents. Keep this directory, which may hold the last good " +
+        "copy, and test the host's memory. Then replace the node, with an empty directory: " +
+        `${replace}. If the majority is wrong, stop it and run ${RECOVER} on this directory`;
+    default:
+      return unreachable(reason);
+  }
+}
+
+function explainYielding(
+  { witness, own, other }: { witness: NodeId; own: OwnMembership; other: MemberList },
+  self: Member,
+): string {
+  const { id } = self;
+  const ownStore = describeStore(own, own.configuration.members);
+  return "There are two stores, and it cannot tell which one you want. This directory has " +
+    `${ownStore}. ${witness} knows ${id} by another data directory, and has a quorum in ` +
+    `${describeStore(other, other.members)}. To keep this store, stop the nodes of the other, ` +
+    `run ${RECOVER} on this directory, and start ${id}. To keep the other, move this directory ` +
+    `aside, and start ${id} on its other directory or on an empty one: ${replaceCommand(self)}. ` +
+    `Delete neither store before you are sure (${MANUAL})`;
+}
+
+function describeStore(
+  { storeId, revision }: OwnMembership | MemberList,
+  members: readonly Member[],
+): string {
+  const name = storeId === null ? "a store" : `the store ${storeId}`;
+  const state = revision === null ? "" : ` at revision ${revision}`;
+  return `${name}${state} (members: ${members.map(({ id }) => id).join(", ")})`;
+}
+
+function replaceCommand({ id, url }: Member): string {
+  return `raftkv serve --join URL --replaces ${id} --advertise ${url}`;
+}
+
+/** Returns the advice to an empty node whose list names a member of another cluster. */
+export function explainOtherCluster({ clusterId }: { readonly clusterId: string }): string {
+  return `It belongs to cluster ${clusterId}, which does not know this node. To add the node to ` +
+    "that cluster, start it with --join in place of --id and --cluster. If not, compare " +
+    "--cluster of both";
+}
+
+/** The advice to a node with data whose list would found another cluster. */
+export const LIST_ONLY_FOUNDS =
+  "A list only founds a cluster: to add members, start this node without it, and the " +
+  "others with --join on empty directories";
+
+const REMOVED = "It was removed, or replaced. To add it again, start it with --join and an empty " +
+  "directory; with --heal on, an empty directory is enough if --cluster names a member";
+
+/** The command that continues with a minority. */
+export const RECOVER = "raftkv recover --force-new-cluster";
+const MANUAL = "see docs/troubleshooting.md#two-stores";
+
+/** The reason why a node gets no link at a peer's URL, where a quorum serves another store. */
+export const OTHER_STORE = "Its URL leads to another store. Keep this directory: it may hold the " +
+  `only copy of its data (${MANUAL})`;

@@ -1,0 +1,90 @@
+// The port of a node. A start may open it before there is a node, which then takes it over.
+
+import { Origins } from "../config/origins.ts";
+import { ETCD_ERRORS } from "../etcd/protocol/status.ts";
+import { listenerHandler } from "../http/adapter.ts";
+import { createProbeApp } from "../http/app.ts";
+import { AT_ROOT } from "../http/context.ts";
+import { startingEtcdRoutes } from "../http/etcd_routes.ts";
+import { refuseCall } from "../listener/grpc.ts";
+import { listen } from "../listener/listener.ts";
+import type { Listener } from "../listener/options.ts";
+import type { NodeConfig } from "../config/config.ts";
+import type { OldPeers } from "../membership/old_peers.ts";
+import type { NodeApi, NodeResources } from "./node_options.ts";
+import type { Node } from "./running_node.ts";
+
+/** Refuses requests and sockets until it has a node. */
+export class NodePort {
+  /** The node, once it runs. */
+  node: Pick<Node<never, never>, "acceptPeer"> & { readonly api: NodeApi<unknown> } | null = null;
+  /** The reason why the start waits, for operators. */
+  problem: string | undefined;
+  /** Takes the sockets of peers until the node runs. */
+  oldPeers: OldPeers | undefined;
+  readonly #resources: NodeResources;
+  readonly #opened: AsyncDisposableStack;
+  #listener: Listener | null = null;
+
+  /** @param opened Closes the port if the start fails. */
+  constructor(resources: NodeResources, opened: AsyncDisposableStack) {
+    this.#resources = resources;
+    this.#opened = opened;
+  }
+
+  /**
+   * Opens the port, unless it is open.
+   *
+   * @param headers Those of `STARTING_HEADERS` that apply, for other members.
+   */
+  open(headers: Record<string, string>, origins = originsOf(this.#resources.config)): Listener {
+    this.#listener ??= this.#opened.adopt(this.#listen(headers, origins), (port) => port.close());
+    return this.#listener;
+  }
+
+  #listen(headers: Record<string, string>, origins: Origins): Listener {
+    const { host, config, budget, credentials, onEvent } = this.#resources;
+    const { id, limits, dataDirectory } = config;
+    const starting = createProbeApp({ origins, headers });
+    starting.route("/", startingEtcdRoutes());
+    const health = { status: "unavailable", nodeId: id ?? "", role: "learner", leaderId: null };
+    starting.get(
+      "/health",
+      (c) => c.json({ ...health, reason: "joining", problem: this.problem }, 503),
+    );
+    return listen({
+      host,
+      address: { host: config.host, port: config.port },
+      limits,
+      budget,
+      origins,
+      dataDirectory,
+      credentials,
+      onRefusing: (reason) => onEvent({ kind: "refusing", reason }),
+      handle: listenerHandler({
+        fetch: (request) => (this.node?.api.app ?? starting).fetch(request, AT_ROOT),
+      }),
+      handleGrpc: (stream) =>
+        this.node?.api.serveGrpc(stream) ?? refuseCall(stream, ETCD_ERRORS.noLeader),
+      onPeerSocket: (socket, request) => {
+        if (this.node !== null) this.node.acceptPeer(socket, request);
+        else if (this.oldPeers !== undefined) this.oldPeers.accept(socket);
+        else socket.terminate();
+      },
+      onClientSocket: (socket, request) => {
+        if (this.node === null) socket.close(1013, "Not yet");
+        else this.node.api.acceptClient(socket, request);
+      },
+    });
+  }
+}
+
+/**
+ * Returns the pages that may use the node.
+ *
+ * @param loggedUrl The node's URL in the log, if it is there.
+ */
+export function originsOf({ corsOrigins, host, url }: NodeConfig, loggedUrl?: string): Origins {
+  const urls = [url, loggedUrl].filter((each) => typeof each === "string");
+  return new Origins(corsOrigins, [host, ...urls.map((each) => new URL(each).host)]);
+}
