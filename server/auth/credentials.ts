@@ -7,8 +7,8 @@ import {
   readServerCertificates,
   readToken,
 } from "../config/credential_files.ts";
+import type { ChainExpiry } from "../config/certificate_check.ts";
 import type { SecurityConfig, TlsMode } from "../config/security.ts";
-import type { NodeGauges } from "../monitor/monitor.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import { CertificateTrial, type Handshake, type TrialOptions } from "./certificate_trial.ts";
 import { hashOf, memberTokenOf } from "./tokens.ts";
@@ -31,6 +31,17 @@ export interface CredentialsOptions {
   readonly handshake?: Handshake;
   /** Receives reloads and faults. */
   readonly onEvent?: (event: NodeEvent) => void;
+}
+
+/** The state of a node's credentials. */
+export interface CredentialGauges {
+  /** The certificate of the chain that expires first; null without TLS. */
+  readonly certificate: ChainExpiry | null;
+  /** The credentials whose new files the node cannot use. */
+  readonly unusable: readonly string[];
+  /** The faults of the credentials that it uses. */
+  readonly faults: readonly string[];
+  readonly requiresTls: boolean;
 }
 
 /** Reads the files once a second: a watcher would miss the links that Kubernetes replaces. */
@@ -82,7 +93,7 @@ export class Credentials implements Disposable {
   }
 
   /** The state of the credentials, for status and metrics. */
-  get gauges(): Pick<NodeGauges, "certificate" | "unusable" | "faults" | "requiresTls"> {
+  get gauges(): CredentialGauges {
     const { requiresTls } = this;
     const certificate = this.#inUse?.chain.expiry ?? null;
     return { certificate, unusable: [...this.#problems.keys()], faults: this.#faults, requiresTls };

@@ -18,7 +18,7 @@ import {
   readBackup,
 } from "@raftkv/storage/backup";
 import type { Host } from "../host/host.ts";
-import type { StoreView } from "../service/kv_service.ts";
+import type { StoreView } from "../service/services.ts";
 import {
   BackupGoneError,
   LOST_SUFFIX,

@@ -14,7 +14,7 @@ import { isOutOfSpace } from "@raftkv/storage/internal";
 import type { BackupConfig } from "../config/backup_settings.ts";
 import type { Host, Timer } from "../host/host.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import type { ClusterService, StoreView } from "../service/kv_service.ts";
+import type { AdminService, ServingNode, StoreView } from "../service/services.ts";
 import { type BackedUpMachine, BackupDirectory } from "./directory.ts";
 import { byRevision, type ScheduledBackup } from "./files.ts";
 import { describeOthers } from "./other_stores.ts";
@@ -23,10 +23,11 @@ import { storesOf } from "./stores.ts";
 
 /** Dependencies of the schedule. */
 export interface ScheduledBackupsOptions extends BackupConfig {
-  readonly service: Pick<ClusterService, "nodeId" | "clusterId" | "members" | "capture">;
+  readonly service: Pick<ServingNode, "nodeId" | "clusterId" | "members">;
+  readonly admin: Pick<AdminService, "capture">;
   readonly machine: BackedUpMachine;
   readonly contents: ContentStatus;
-  /** Returns the most bytes that a backup of the state takes, once the service has captured that. */
+  /** Returns the most bytes that a backup of the state takes, once that is captured. */
   readonly sizeBytesMax: () => number;
   /** Returns the needs of the data directory; null if the node has none. */
   readonly dataNeeds: () => DataNeeds | null;
@@ -193,7 +194,7 @@ export class ScheduledBackups {
 
   /** Returns the state after a linearizable read, and compares the listed backups with it. */
   async #capture(): Promise<StoreView> {
-    const view = await this.#options.service.capture({ timeoutMs: CAPTURE_MS_MAX });
+    const view = await this.#options.admin.capture({ timeoutMs: CAPTURE_MS_MAX });
     const { last, history } = view.point;
     this.#origin = { isRestored: isRestored(last.index), sinceMs: history?.sinceMs };
     this.#directory.compareWith(view);

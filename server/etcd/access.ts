@@ -2,15 +2,14 @@
 // store: its name is the token's, and its password the token itself.
 
 import { ANONYMOUS, VOUCHED } from "@raftkv/core/kv";
-import { healthOf } from "../service/reports/health.ts";
-import { type KvService, TIMEOUT_MS_DEFAULT } from "../service/kv_service.ts";
+import { type Services, TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 import { type ResponseHeader, ServingStatus } from "./protocol/messages.ts";
 import type { Call, EtcdService } from "./protocol/service.ts";
 import { ETCD_ERRORS, GrpcError, STATUS } from "./protocol/status.ts";
 
 /** Returns the methods. */
 export function accessMethods(
-  service: KvService,
+  { service, reports }: Omit<Services, "admin">,
   header: () => ResponseHeader,
 ): Pick<EtcdService, "authenticate" | "authStatus" | "healthCheck"> {
   const { guard } = service;
@@ -42,7 +41,7 @@ export function accessMethods(
 
     healthCheck({ service: name }) {
       if (name !== "") return Promise.reject(new GrpcError(STATUS.notFound, "unknown service"));
-      const isServing = healthOf(service).status === "ok";
+      const isServing = reports.health().status === "ok";
       return Promise.resolve({ status: ServingStatus[isServing ? "SERVING" : "NOT_SERVING"] });
     },
   };

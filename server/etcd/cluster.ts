@@ -3,6 +3,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import { isVoter, type NodeId } from "@raftkv/core/raft";
+import type { ReportService, Services } from "../service/services.ts";
 import { ETCD_ERRORS } from "./protocol/status.ts";
 import { numericIdOf } from "./numeric_id.ts";
 import { AlarmAction, type AlarmMember, AlarmType } from "./protocol/messages.ts";
@@ -15,7 +16,7 @@ const TOKEN = { kind: "token" } as const;
 /** Returns the methods of the services Cluster and Maintenance. */
 export function clusterMethods(
   store: EtcdStore,
-  { isListOpen }: { readonly isListOpen: boolean },
+  { admin, reports, isListOpen }: Services & { readonly isListOpen: boolean },
 ): Pick<EtcdService, "memberList" | "status" | "alarm" | "moveLeader"> {
   const { service } = store;
   return {
@@ -44,7 +45,7 @@ export function clusterMethods(
     },
 
     status: (_, call) =>
-      store.execute(call, { kind: "node", needs: TOKEN, respond: () => statusOf(store) }),
+      store.execute(call, { kind: "node", needs: TOKEN, respond: () => statusOf(store, reports) }),
 
     // An alarm lifts by itself, so there is never one to deactivate.
     alarm: ({ action }, call) =>
@@ -52,7 +53,7 @@ export function clusterMethods(
         if (action === AlarmAction.ACTIVATE) throw ETCD_ERRORS.alarmByHand;
         return {
           header: store.header(),
-          alarms: action === AlarmAction.GET ? alarmsOf(store) : [],
+          alarms: action === AlarmAction.GET ? alarmsOf(store, reports) : [],
         };
       }),
 
@@ -66,7 +67,7 @@ export function clusterMethods(
         audited: { action: "move_leader", member },
         respond: async () => {
           if (member === null || isLearner(store, member)) throw ETCD_ERRORS.badTransferee;
-          const { leaderId } = await service.transferLeadership(member, { timeoutMs });
+          const { leaderId } = await admin.transferLeadership(member, { timeoutMs });
           if (leaderId !== member) throw new ApiError("not_taken_over");
           return {};
         },
@@ -75,7 +76,7 @@ export function clusterMethods(
   };
 }
 
-function statusOf(store: EtcdStore) {
+function statusOf(store: EtcdStore, reports: ReportService) {
   const { service } = store;
   const { leaderId, term, commitIndex, appliedIndex } = service.status();
   const { usedBytes } = service.memory;
@@ -90,16 +91,16 @@ function statusOf(store: EtcdStore) {
     raftAppliedIndex: appliedIndex,
     errors: [
       ...leaderId === null ? ["etcdserver: no leader"] : [],
-      ...alarmsOf(store).map(({ memberId }) => `memberID:${memberId} alarm:NOSPACE `),
+      ...alarmsOf(store, reports).map(({ memberId }) => `memberID:${memberId} alarm:NOSPACE `),
     ],
     isLearner: isLearner(store, service.nodeId),
   };
 }
 
 /** Returns etcd's alarm for a store that has reached its quota, or a node whose disk is full. */
-function alarmsOf({ service, memberId }: EtcdStore): AlarmMember[] {
-  const isFull = service.memory.level === "full" || service.isShortOfRoom;
-  return isFull ? [{ memberId, alarm: AlarmType.NOSPACE }] : [];
+function alarmsOf({ memberId }: EtcdStore, reports: ReportService): AlarmMember[] {
+  const { quotaFull, shortOfRoom } = reports.health();
+  return quotaFull || shortOfRoom ? [{ memberId, alarm: AlarmType.NOSPACE }] : [];
 }
 
 function isLearner({ service }: EtcdStore, id: string): boolean {

@@ -2,7 +2,8 @@
 
 import { ETCD_DIGEST_BYTES, withEtcdTrailer } from "@raftkv/storage/internal";
 import { beginBackup } from "../operations/backup.ts";
-import { PacedPieces, viewPin } from "../flow/mod.ts";
+import { PacedPieces } from "../flow/mod.ts";
+import type { AdminService } from "../service/services.ts";
 import type { Encodable, ResponseHeader } from "./protocol/messages.ts";
 import type { Call, EtcdService } from "./protocol/service.ts";
 import { type EtcdStore, timeoutOf } from "./store.ts";
@@ -11,10 +12,13 @@ import { type EtcdStore, timeoutOf } from "./store.ts";
 const BLOB_BYTES_MAX = 131_072;
 
 /** Returns the methods. */
-export function maintenanceMethods(store: EtcdStore): Pick<EtcdService, "snapshot" | "defragment"> {
+export function maintenanceMethods(
+  store: EtcdStore,
+  admin: AdminService,
+): Pick<EtcdService, "snapshot" | "defragment"> {
   return {
     async *snapshot(_, call) {
-      for await (const response of await openBackup(store, call)) {
+      for await (const response of await openBackup({ store, admin }, call)) {
         call.signal.throwIfAborted();
         yield response;
       }
@@ -32,12 +36,15 @@ export function maintenanceMethods(store: EtcdStore): Pick<EtcdService, "snapsho
 
 type SnapshotResponse = Encodable<"SnapshotResponse">;
 
-async function openBackup(store: EtcdStore, call: Call): Promise<AsyncIterable<SnapshotResponse>> {
+async function openBackup(
+  { store, admin }: { readonly store: EtcdStore; readonly admin: AdminService },
+  call: Call,
+): Promise<AsyncIterable<SnapshotResponse>> {
   const { service } = store;
-  const timeoutMs = timeoutOf(call);
-  const { header, pieces, check } = await beginBackup(service, call.caller, { timeoutMs });
+  const limit = { timeoutMs: timeoutOf(call) };
+  const { header, pieces, check } = await beginBackup({ service, admin }, call.caller, limit);
   const responses = responsesOf(pieces, store.header(header.revision));
-  return new PacedPieces(responses, { service, check }).open({ pin: viewPin(service), call });
+  return new PacedPieces(responses, { service, check }).open({ pin: service.pinView(), call });
 }
 
 function* responsesOf(

@@ -16,6 +16,7 @@
 // transactions.
 
 import { ETCD_DEFAULTS, type EtcdConfig } from "../config/etcd_settings.ts";
+import type { Services } from "../service/services.ts";
 import { accessMethods } from "./access.ts";
 import { clusterMethods } from "./cluster.ts";
 import { concurrencyMethods } from "./concurrency.ts";
@@ -27,7 +28,10 @@ import { type EtcdNode, EtcdStore } from "./store.ts";
 import { watchMethods } from "./watch_stream.ts";
 
 /** Returns the methods of a node. */
-export function createEtcdService(node: EtcdNode, config: Partial<EtcdConfig> = {}): EtcdService {
+export function createEtcdService(
+  node: EtcdNode & Services,
+  config: Partial<EtcdConfig> = {},
+): EtcdService {
   const store = new EtcdStore(node);
   const { etcdTxnOpsMax, etcdOpenMemberList, etcdUnaskedProgress } = {
     ...ETCD_DEFAULTS,
@@ -38,8 +42,8 @@ export function createEtcdService(node: EtcdNode, config: Partial<EtcdConfig> = 
     ...watchMethods(store, { hasUnaskedProgress: etcdUnaskedProgress }),
     ...leaseMethods(store),
     ...concurrencyMethods(store),
-    ...clusterMethods(store, { isListOpen: etcdOpenMemberList }),
-    ...maintenanceMethods(store),
-    ...accessMethods(node.service, () => store.header()),
+    ...clusterMethods(store, { ...node, isListOpen: etcdOpenMemberList }),
+    ...maintenanceMethods(store, node.admin),
+    ...accessMethods(node, () => store.header()),
   };
 }

@@ -4,7 +4,7 @@ import type { Command, EtcdReader, KvStateMachine, Permission, Steps } from "@ra
 import type { Semaphore } from "../flow/mod.ts";
 import { runSteps } from "../steps.ts";
 import { type Accepted, type ServiceCall, start } from "../service/calls/service_call.ts";
-import type { KvService } from "../service/kv_service.ts";
+import type { StoreService } from "../service/services.ts";
 import { numericIdOf } from "./numeric_id.ts";
 import type { ResponseHeader } from "./protocol/messages.ts";
 import type { Call } from "./protocol/service.ts";
@@ -13,7 +13,7 @@ import type { Random } from "@raftkv/core";
 
 /** The parts of a node that serve etcd's API. */
 export interface EtcdNode {
-  readonly service: KvService;
+  readonly service: StoreService;
   readonly machine: KvStateMachine;
   readonly largeReads: Semaphore;
 }
@@ -35,7 +35,7 @@ const REVISION_WAIT_MS_MAX = 500;
 
 /** The store behind etcd's API. */
 export class EtcdStore {
-  readonly service: KvService;
+  readonly service: StoreService;
   readonly machine: KvStateMachine;
   readonly #clusterId: number;
   /** The node's id for etcd's clients. */

@@ -7,7 +7,7 @@ import type { Dispatcher } from "../etcd/protocol/dispatcher.ts";
 import { failureResponse } from "../listener/message.ts";
 import { apiErrorOf } from "../service/calls/error_response.ts";
 import { type Route, ROUTES } from "../operations/routes.ts";
-import type { ClusterService, KvService } from "../service/kv_service.ts";
+import type { Services, ServingNode } from "../service/services.ts";
 import type { WebSocketConnections } from "../websocket/websocket_connections.ts";
 import { messageOf, newResponse } from "./adapter.ts";
 import { auditHandler, CLUSTER_HANDLERS } from "./cluster_handlers.ts";
@@ -54,17 +54,18 @@ const AT_ROOT = `${FAILURES.route_not_found.meaning} Keys are at /v1/kv/KEY, and
 
 /** Creates the app of a key-value store. */
 export function createApp(
-  service: KvService,
+  services: Services,
   { onInternalError, origins = new Origins(), denoKv, etcd, sockets }: AppOptions,
 ): Hono {
+  const { monitor } = services.service;
   const onError = errorHandler(onInternalError);
   const handlerOf = ({ name }: Route) => HANDLERS[name] ?? operationHandler;
   const app = new Hono({ getPath });
   const refuse = etcd === undefined ? replyFailure : refuserOf(etcd);
-  app.use(both(cors(origins), authenticate(service, refuse)));
+  app.use(both(cors(origins), authenticate(services, refuse)));
 
   for (const routes of Map.groupBy(ROUTES, ({ subject }) => subject).values()) {
-    app.route("/", operationRoutes(routes, { handlerOf, monitor: service.monitor, onError }));
+    app.route("/", operationRoutes(routes, { handlerOf, monitor, onError }));
   }
   app.route("/", checkRoutes());
   if (denoKv !== undefined) app.route("/", denoKvRoutes(denoKv));
@@ -85,7 +86,7 @@ export function createApp(
 /** Returns a handler that turns an error into its response, and reports an unexpected one. */
 export function errorHandler(
   onInternalError: AppOptions["onInternalError"],
-): ApiErrorHandler<ClusterService> {
+): ApiErrorHandler<ServingNode> {
   return (thrown, c) => {
     const failure = apiErrorOf(thrown);
     if (failure.code === "internal") onInternalError(thrown);

@@ -6,20 +6,18 @@ import type { RouteHandler } from "./context.ts";
 import { refuseCondition, requestFields } from "./request_fields.ts";
 import { snapshot } from "../operations/cluster.ts";
 import { reply, replyBytes } from "./response.ts";
-import { metricsText } from "../service/reports/metrics.ts";
 import { auditLog, TO_AUDIT } from "../operations/auth.ts";
 import { readCall } from "../operations/read.ts";
 import { type ClusterCall, execute } from "../service/calls/service_call.ts";
-import { type ClusterService, TIMEOUT_MS_DEFAULT } from "../service/kv_service.ts";
+import { type ServingNode, TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 import { beginBackup } from "../operations/backup.ts";
 import { healthHandler, livezHandler, readyzHandler } from "./probes.ts";
 import { bodyInPieces, throwAsOverloaded } from "./large_response.ts";
-import { viewPin } from "../flow/mod.ts";
 
-type ClusterHandler = RouteHandler<ClusterService, unknown>;
+type ClusterHandler = RouteHandler<ServingNode, unknown>;
 
 /** Executes an operation that needs no store, and responds with its JSON. */
-export const clusterOperationHandler: RouteHandler<ClusterService, ClusterCall> = async (
+export const clusterOperationHandler: RouteHandler<ServingNode, ClusterCall> = async (
   c,
   route,
 ) => {
@@ -27,17 +25,18 @@ export const clusterOperationHandler: RouteHandler<ClusterService, ClusterCall> 
   const { schema } = route;
   invariant("parseCall" in schema, "a route without a call has a handler of its own");
   if (route.method !== "get") refuseCondition(c, schema);
-  const call = schema.parseCall(await requestFields(c, route), service.host);
+  const call = schema.parseCall(await requestFields(c, route), c.get("raftkv"));
   const { result, served } = await execute(service, call, caller);
   invariant(typeof result.json === "string", "a response about the cluster is small");
   return reply(c, result.json, { served });
 };
 
 const metricsHandler: ClusterHandler = async (c, route) => {
-  const { service, caller } = c.get("raftkv");
+  const { service, reports, caller } = c.get("raftkv");
   await requestFields(c, route);
   const needs = { kind: "right", right: "metrics" } as const;
-  const { result } = await execute(service, { kind: "node", needs, respond: metricsText }, caller);
+  const respond = () => reports.metrics();
+  const { result } = await execute(service, { kind: "node", needs, respond }, caller);
   return replyBytes(c, result, { type: "text/plain; version=0.0.4; charset=utf-8" });
 };
 
@@ -54,14 +53,15 @@ export const auditHandler: RouteHandler = async (c, route) => {
 
 /** Sends the whole state as a backup file. */
 const backupHandler: ClusterHandler = async (c, route) => {
-  const { service, caller } = c.get("raftkv");
+  const { service, admin, caller } = c.get("raftkv");
   const { timeout: timeoutMs = TIMEOUT_MS_DEFAULT, consistency = "linearizable" } = snapshot.parse(
     await requestFields(c, route),
   );
-  const { header, pieces, check } = await beginBackup(service, caller, { timeoutMs, consistency });
+  const options = { timeoutMs, consistency };
+  const { header, pieces, check } = await beginBackup({ service, admin }, caller, options);
   const { revision, point } = header;
   const name = `raftkv-${service.clusterId}-${point.last.index}.backup`;
-  const pin = viewPin(service);
+  const pin = service.pinView();
   const body = await bodyInPieces(c, pieces, { pin, check }).catch(throwAsOverloaded);
   return replyBytes(c, body, {
     revision,

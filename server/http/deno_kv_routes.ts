@@ -41,7 +41,7 @@ import { patternOf } from "./operation_routes.ts";
 import { parseQuery } from "./query.ts";
 import { acceptsType, replyBytes, replyFailure } from "./response.ts";
 import { bodyInPieces, replyWhole, throwAsOverloaded, wholeRequest } from "./large_response.ts";
-import { viewPin, WINDOW_BYTES } from "../flow/mod.ts";
+import { WINDOW_BYTES } from "../flow/mod.ts";
 
 /** The databases of Deno KV on one node. */
 export interface DenoKvOptions {
@@ -161,7 +161,7 @@ async function replyInPieces(
   // The protocol has no time limit of its own, and a client repeats a read that is refused.
   const body = await bodyInPieces(c, await read.pieces(), {
     sizeBytes: WINDOW_BYTES + read.valueBytesMax,
-    pin: viewPin(service),
+    pin: service.pinView(),
     check: () => service.guard.check(caller, wanted),
   }).catch(throwAsOverloaded);
   return replyBytes(c, body, PROTOBUF);

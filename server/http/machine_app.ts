@@ -5,7 +5,7 @@ import { type Context, Hono } from "hono";
 import { ApiError, OPERATIONS } from "@raftkv/core/api";
 import type { MachineGuard } from "../auth/machine_guard.ts";
 import { CLUSTER_ROUTES } from "../operations/routes.ts";
-import type { ClusterService } from "../service/kv_service.ts";
+import type { Services, ServingNode } from "../service/services.ts";
 import { messageOf } from "./adapter.ts";
 import { type AppOptions, errorHandler } from "./app.ts";
 import { CLUSTER_HANDLERS, clusterOperationHandler } from "./cluster_handlers.ts";
@@ -20,21 +20,21 @@ import type { Origins } from "../config/origins.ts";
 
 /** Creates the app of a node without a store. */
 export function createMachineApp(
-  service: ClusterService & { readonly guard: MachineGuard },
+  services: Services<ServingNode & { readonly guard: MachineGuard }>,
   { onInternalError, origins }: Pick<AppOptions, "onInternalError"> & { readonly origins: Origins },
 ): Hono {
-  const { guard, monitor } = service;
+  const { guard, monitor } = services.service;
   const onError = errorHandler(onInternalError);
   const app = new Hono({ getPath });
-  app.use(both(cors(origins), authenticate(service)));
-  app.use(async (c: Context<ApiEnv<ClusterService>>, next) => {
+  app.use(both(cors(origins), authenticate(services)));
+  app.use(async (c: Context<ApiEnv<ServingNode>>, next) => {
     const { caller, path } = c.get("raftkv");
     // Another server that mounts the app may be reachable from anywhere.
     const isAsPeer = path === OPERATIONS.members.path && messageOf(c.req.raw) !== undefined;
     if (guard.isVisitor(caller) && !isAsPeer) return replyFailure(c, guard.refusal);
     await next();
   });
-  const routes: Hono<ApiEnv<ClusterService>> = operationRoutes(CLUSTER_ROUTES, {
+  const routes: Hono<ApiEnv<ServingNode>> = operationRoutes(CLUSTER_ROUTES, {
     handlerOf: ({ name }) => CLUSTER_HANDLERS[name] ?? clusterOperationHandler,
     monitor,
     onError,

@@ -17,20 +17,20 @@ import {
   SMALL_REQUEST_BYTES,
   UNRESERVED_BYTES,
 } from "../flow/mod.ts";
-import type { ClusterService } from "../service/kv_service.ts";
+import type { Services, ServingNode } from "../service/services.ts";
 import { messageOf, rawTargetOf } from "./adapter.ts";
 import type { ApiEnv, ApiErrorHandler, ApiHandler, ClusterContext } from "./context.ts";
 import { baseOf } from "./mounting.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
 
 /** Middleware that responds by setting `c.res`. */
-type InnerMiddleware = (c: Context<ApiEnv<ClusterService>>, next: Next) => Promise<void>;
+type InnerMiddleware = (c: Context<ApiEnv<ServingNode>>, next: Next) => Promise<void>;
 
 /** Joins two middleware as Hono's `every` does, but without a promise for each. */
 export function both(
   outer: MiddlewareHandler,
   inner: InnerMiddleware,
-): MiddlewareHandler<ApiEnv<ClusterService>> {
+): MiddlewareHandler<ApiEnv<ServingNode>> {
   return (c, next) => outer(c, () => inner(c, next));
 }
 
@@ -40,7 +40,7 @@ export function both(
  * WebSockets too.
  */
 export function authenticate(
-  service: ClusterService,
+  { service, admin, reports }: Services<ServingNode>,
   refuse: (c: ClusterContext, failure: ApiError) => Response = replyFailure,
 ): InnerMiddleware {
   return (c, next) => {
@@ -53,7 +53,8 @@ export function authenticate(
     const target = rawTargetOf(raw);
     const base = baseOf(c, target.path);
     const path = target.path.slice(base.length);
-    c.set("raftkv", { service, caller, base, path, query: target.query, body: NO_BYTES });
+    const { query } = target;
+    c.set("raftkv", { service, admin, reports, caller, base, path, query, body: NO_BYTES });
     const failure = (message === undefined ? targetFailure(path) : message.failure) ??
       storeFailure(service, (message ?? raw).headers.get("accept") ?? "");
     if (failure === null) return next();
@@ -63,14 +64,14 @@ export function authenticate(
 }
 
 /** Refuses a request for another store: this node cannot reach that store's leader. */
-function storeFailure({ clusterId, storeId }: ClusterService, accept: string): ApiError | null {
+function storeFailure({ clusterId, storeId }: ServingNode, accept: string): ApiError | null {
   if (!isOtherStore({ clusterId, storeId }, decodeAcceptedStore(accept))) return null;
   return new ApiError("no_leader", "This node belongs to another store than the request names.");
 }
 
 /** Returns the caller of a request. */
 export function callerOf(
-  { guard }: ClusterService,
+  { guard }: ServingNode,
   { headers, address = "", commonName }: {
     readonly headers: Headers | ReadonlyMap<string, string>;
     readonly address?: string | undefined;
@@ -88,7 +89,7 @@ export function callerOf(
  * Counts, times, logs and traces the requests of a route. It wraps the handler, which costs less than a
  * further middleware.
  */
-export function measured<Service extends ClusterService>(
+export function measured<Service extends ServingNode>(
   route: RouteMonitor,
   { handle, onError }: {
     readonly handle: ApiHandler<Service>;
@@ -116,7 +117,7 @@ export function measured<Service extends ClusterService>(
  * Gives a handler the body. It gets a large one only from a caller with a valid token, within the node's
  * budget of bytes, and in a slice of the scheduler.
  */
-export function withBody<Service extends ClusterService>(
+export function withBody<Service extends ServingNode>(
   handler: ApiHandler<Service>,
 ): ApiHandler<Service> {
   return (c) => {
@@ -197,7 +198,7 @@ async function* chunksOf(c: ClusterContext): AsyncGenerator<Uint8Array> {
 }
 
 /** Ends the routes of a path: it lists their methods in response to OPTIONS, and with a 405 to others. */
-export function allow(...methods: readonly string[]): Handler<ApiEnv<ClusterService>> {
+export function allow(...methods: readonly string[]): Handler<ApiEnv<ServingNode>> {
   const all = [...methods, "OPTIONS", ...(methods.includes("GET") ? ["HEAD"] : [])];
   const headers = { allow: all.sort().join(", ") };
   return (c) =>

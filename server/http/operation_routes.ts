@@ -3,7 +3,7 @@
 import { Hono } from "hono";
 import type { Monitor } from "../monitor/monitor.ts";
 import type { Route } from "../operations/routes.ts";
-import type { ClusterService } from "../service/kv_service.ts";
+import type { ServingNode } from "../service/services.ts";
 import type { ApiEnv, ApiErrorHandler, RouteHandler } from "./context.ts";
 import { allow, measured, withBody } from "./middleware.ts";
 
@@ -15,7 +15,7 @@ export interface RoutesOptions<Service, Call> {
 }
 
 /** Creates the sub-app of one subject. All methods of a path belong to the same subject. */
-export function operationRoutes<Service extends ClusterService, Call>(
+export function operationRoutes<Service extends ServingNode, Call>(
   routes: readonly Route<Call>[],
   { handlerOf, monitor, onError }: RoutesOptions<Service, Call>,
 ): Hono<ApiEnv<Service>> {

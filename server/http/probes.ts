@@ -5,8 +5,7 @@ import { type Context, Hono } from "hono";
 import { isIncomingVoter } from "@raftkv/core/internal";
 import { type Configuration, isVoter, type NodeId } from "@raftkv/core/raft";
 import { apiErrorOf } from "../service/calls/error_response.ts";
-import { healthOf, type HealthSource } from "../service/reports/health.ts";
-import type { ClusterService } from "../service/kv_service.ts";
+import type { Services, ServingNode } from "../service/services.ts";
 import { newResponse } from "./adapter.ts";
 import type { ApiEnv, ClusterContext, RouteHandler } from "./context.ts";
 import { allow } from "./middleware.ts";
@@ -14,10 +13,10 @@ import { parseQuery } from "./query.ts";
 import { reply } from "./response.ts";
 
 /** The parts of a node that probes look at. */
-export type ProbedNode = HealthSource & Pick<ClusterService, "membership" | "readThen">;
+type ProbedNode = Pick<Services<ServingNode>, "service" | "reports">;
 
 type Responder = Pick<Context, "req" | "newResponse">;
-type ProbeHandler = RouteHandler<ClusterService, unknown>;
+type ProbeHandler = RouteHandler<ServingNode, unknown>;
 
 /** Returns the reason for which a check fails, if it does. */
 type Check = (node: ProbedNode) => string | undefined | Promise<string | undefined>;
@@ -25,9 +24,9 @@ type Check = (node: ProbedNode) => string | undefined | Promise<string | undefin
 /** The checks of `/readyz`, by etcd's names. */
 const READY_CHECKS = {
   // A node whose state differs from the others' has ended.
-  data_corruption: ({ isStateLost }) => isStateLost ? "state_lost" : undefined,
-  serializable_read: (node) =>
-    healthOf(node, { needsLeader: false }).reason ?? readFailureOf(node, "stale"),
+  data_corruption: ({ reports }) => reports.isStateLost ? "state_lost" : undefined,
+  serializable_read: ({ service, reports }) =>
+    reports.health({ needsLeader: false }).reason ?? readFailureOf(service, "stale"),
   linearizable_read: whyNotReady,
 } satisfies Record<string, Check>;
 
@@ -37,15 +36,17 @@ const CHECKS_BY_PATH: Readonly<Record<string, Check>> = {
   "/readyz/data_corruption": READY_CHECKS.data_corruption,
   "/readyz/serializable_read": READY_CHECKS.serializable_read,
   "/readyz/linearizable_read": READY_CHECKS.linearizable_read,
-  "/readyz/non_learner": (node) =>
-    isVoter(node.membership().configuration, node.nodeId as NodeId) ? undefined : "not_voting",
+  "/readyz/non_learner": ({ service }) =>
+    isVoter(service.membership().configuration, service.nodeId as NodeId)
+      ? undefined
+      : "not_voting",
 };
 
 /** Says whether this node can serve, also by the status code, which load balancers look at. */
 export const healthHandler: ProbeHandler = (c) => {
   // No alarm fails this check, so there is none to exclude.
   const needsLeader = !parametersOf(c).get("serializable")?.includes("true");
-  const health = healthOf(c.get("raftkv").service, { needsLeader });
+  const health = c.get("raftkv").reports.health({ needsLeader });
   return Promise.resolve(
     reply(c, JSON.stringify(health), health.status === "ok" ? {} : UNAVAILABLE),
   );
@@ -63,12 +64,12 @@ export const livezHandler: ProbeHandler = (c) => {
 
 /** Says whether the node has a quorum and has caught up with it. */
 export const readyzHandler: ProbeHandler = async (c) => {
-  const { service } = c.get("raftkv");
+  const node = c.get("raftkv");
   const parameters = parametersOf(c);
   const checks = Object.entries<Check>(READY_CHECKS)
     .filter(([name]) => !parameters.get("exclude")?.includes(name));
   const results = await Promise.all(
-    checks.map(async ([name, check]) => [name, await check(service)] as const),
+    checks.map(async ([name, check]) => [name, await check(node)] as const),
   );
   if (parameters.has("verbose")) return replyLines(c, results);
   // The last check includes those before it.
@@ -76,12 +77,12 @@ export const readyzHandler: ProbeHandler = async (c) => {
 };
 
 /** Creates the sub-app of the single checks. */
-export function checkRoutes(): Hono<ApiEnv<ClusterService>> {
-  const app = new Hono<ApiEnv<ClusterService>>();
+export function checkRoutes(): Hono<ApiEnv<ServingNode>> {
+  const app = new Hono<ApiEnv<ServingNode>>();
   for (const [path, check] of Object.entries(CHECKS_BY_PATH)) {
     app.get(path, async (c) => {
       const isVerbose = parametersOf(c).has("verbose");
-      const reason = await check(c.get("raftkv").service);
+      const reason = await check(c.get("raftkv"));
       return isVerbose ? replyLines(c, [[path.split("/")[2]!, reason]]) : replyProbe(c, reason);
     }).all(allow("GET"));
   }
@@ -89,15 +90,15 @@ export function checkRoutes(): Hono<ApiEnv<ClusterService>> {
 }
 
 /** Returns the reason for which a node should get no requests, if it has one. */
-export async function whyNotReady(node: ProbedNode): Promise<string | undefined> {
-  const reason = healthOf(node).reason ?? await readFailureOf(node, "linearizable");
+export async function whyNotReady({ service, reports }: ProbedNode): Promise<string | undefined> {
+  const reason = reports.health().reason ?? await readFailureOf(service, "linearizable");
   // The cluster lacks a voter until then, so a rolling restart must not go on.
-  const isWaiting = isReplacing(node.membership().configuration, node.nodeId);
+  const isWaiting = isReplacing(service.membership().configuration, service.nodeId);
   return reason ?? (isWaiting ? "not_voting" : undefined);
 }
 
 function readFailureOf(
-  node: ProbedNode,
+  node: ServingNode,
   consistency: "linearizable" | "stale",
 ): Promise<string | undefined> {
   return new Promise((resolve) =>

@@ -4,7 +4,7 @@
 import { accepts } from "@std/http/negotiation";
 import type { ApiError } from "@raftkv/core/api";
 import { cancelBody, failureResponse, type HttpResponse } from "../listener/message.ts";
-import type { ClusterService } from "../service/kv_service.ts";
+import type { ServingNode } from "../service/services.ts";
 import { messageOf, newResponse } from "./adapter.ts";
 import type { ClusterContext } from "./context.ts";
 import { type ResponseInfo, serverTiming } from "../service/response_info.ts";
@@ -92,7 +92,7 @@ function contentHeaders(type: string): Record<string, string> {
 /** Adds the headers that say who responds and how, and then those of the options. */
 function addNodeHeaders(
   headers: Record<string, string>,
-  service: ClusterService,
+  service: ServingNode,
   { revision, served, etag, headers: others }: ReplyOptions,
 ): void {
   const status = service.status();

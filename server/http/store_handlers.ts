@@ -31,20 +31,21 @@ import {
 } from "../operations/read.ts";
 import { acceptsType, reply, replyBytes, replyEmpty, type ReplyOptions } from "./response.ts";
 import { bodyInPieces, replyWhole, throwAsOverloaded, wholeRequest } from "./large_response.ts";
-import { type Pieces, piecesOfText, viewPin, WINDOW_BYTES } from "../flow/mod.ts";
+import { type Pieces, piecesOfText, WINDOW_BYTES } from "../flow/mod.ts";
 import { getDocumentParts, getParts } from "../json/kv_json.ts";
 import { joinParts } from "../listener/joined_parts.ts";
 
 /** Executes an operation, and responds with its JSON. */
 export const operationHandler: RouteHandler = async (c, route) => {
-  const { service, caller } = c.get("raftkv");
+  const request = c.get("raftkv");
+  const { service, caller } = request;
   const { schema } = route;
   invariant("parseCall" in schema, "a route without a call has a handler of its own");
   if (route.method !== "get") refuseCondition(c, schema);
   let call: ServiceCall;
   try {
     const fields = requestFields(c, route);
-    call = schema.parseCall(fields instanceof Promise ? await fields : fields, service.host);
+    call = schema.parseCall(fields instanceof Promise ? await fields : fields, request);
   } catch (error) {
     throw route.name === "put" ? withFormOfPut(error) : error;
   }
@@ -88,7 +89,7 @@ async function replyInPieces(
 ): Promise<Response> {
   const { service, caller } = c.get("raftkv");
   const body = await bodyInPieces(c, pieces, {
-    pin: viewPin(service),
+    pin: service.pinView(),
     waitMsMax: call.timeoutMs,
     check: () => service.guard.check(caller, needsOf(call)),
   }).catch(throwAsOverloaded);
@@ -195,7 +196,10 @@ export const rangeHandler: RouteHandler = async (c, route) => {
   const query = wholeRange.parse(await requestFields(c, { ...route, schema: wholeRange }));
   // A count is one line either way.
   if (query.countOnly === true) {
-    return replyExecuted(c, await execute(service, wholeRange.call(query, service.host), caller));
+    return replyExecuted(
+      c,
+      await execute(service, wholeRange.call(query, c.get("raftkv")), caller),
+    );
   }
   const call = rangeViewCall(query);
   const { result: view, served } = await execute(service, call, caller);

@@ -8,7 +8,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import type { Caller } from "@raftkv/core/kv";
-import type { KvService } from "../service/kv_service.ts";
+import type { StoreService } from "../service/services.ts";
 import { WatchSession } from "../service/watches/range_watch.ts";
 import type { RangeWatch } from "../service/watches/revision_feed.ts";
 import { execute } from "../service/calls/service_call.ts";
@@ -51,7 +51,7 @@ function revisionAfterLast(last: string | undefined): number | null {
  * such a node misses revisions without knowing it, and another one may serve the client.
  */
 function watchStream(
-  service: KvService,
+  service: StoreService,
   asked: Watch,
   { caller, encode }: { readonly caller: Caller; readonly encode: typeof encodeEvent },
 ): ReadableStream<Uint8Array> {

@@ -3,13 +3,13 @@
 import type { ApiError } from "@raftkv/core/api";
 import type { Caller, KvReader, KvStateMachine, Permission } from "@raftkv/core/kv";
 import { execute } from "../service/calls/service_call.ts";
-import type { KvService } from "../service/kv_service.ts";
+import type { StoreService } from "../service/services.ts";
 import type { Database } from "./database.ts";
 import type { Semaphore } from "../flow/mod.ts";
 
 /** The node that serves the databases. */
 export interface DatabaseNode {
-  readonly service: KvService;
+  readonly service: StoreService;
   readonly machine: KvStateMachine;
   /** Returns the failure of a write that some member has not said that it reads, or null. */
   readonly outdatedFailure: () => ApiError | null;

@@ -12,7 +12,7 @@ import type { Credentials } from "../auth/credentials.ts";
 import { memberTokenOf } from "../auth/tokens.ts";
 import { startTimeout } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
-import type { RunAtUrl } from "../service/kv_service.ts";
+import type { RunAtUrl } from "../service/services.ts";
 
 /** The result of a request; `from` is the id of the node that answered, if it sent one. */
 export type MembersResult =

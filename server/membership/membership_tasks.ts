@@ -32,7 +32,8 @@ import { judge } from "@raftkv/core/internal";
 import type { Configuration, Member, NodeId, RaftTiming } from "@raftkv/core/raft";
 import type { Input } from "@raftkv/core/replica";
 import type { SocketMesh } from "@raftkv/transport/internal";
-import type { KvService } from "../service/kv_service.ts";
+import type { ReportedService } from "../service/reports/sources.ts";
+import type { AdminService } from "../service/services.ts";
 import { AdvertisedUrlUpdater } from "./advertised_url.ts";
 import { Introductions } from "./introductions.ts";
 import { LearnerProgressReporter } from "./learner_progress.ts";
@@ -45,10 +46,8 @@ import { watchListedCluster } from "./start_checks.ts";
 export interface MembershipTaskOptions
   extends Omit<RemovalCheckOptions, "onFound" | "onMembers" | "pauseMs"> {
   readonly transport: SocketMesh;
-  readonly service: Pick<
-    KvService,
-    "changeMembership" | "clusterStatus" | "lacksMemory" | "storeId"
-  >;
+  readonly service: Pick<ReportedService, "lacksMemory" | "memberStatuses" | "storeId">;
+  readonly admin: AdminService;
   readonly timing: RaftTiming;
   /** Hands an input to the replica. */
   readonly push: (input: Input) => void;
@@ -69,7 +68,7 @@ export interface MembershipTaskOptions
  *   leader have changed.
  */
 export function startMembershipTasks(options: MembershipTaskOptions): () => void {
-  const { clusterId, replica, service, isAdvertised, signal, onEvent } = options;
+  const { clusterId, replica, admin, isAdvertised, signal, onEvent } = options;
   const { clock } = options.host;
   const timeoutMs = REQUEST_MS;
   const roster = () => ({ clusterId, nodeId: replica.id, members: replica.members });
@@ -94,7 +93,7 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
       },
       move: (move, expectedIndex) => {
         const change = { add: [], remove: [], promote: [], move };
-        return service.changeMembership({ change, expectedIndex }, { timeoutMs });
+        return admin.changeMembership({ change, expectedIndex }, { timeoutMs });
       },
       onRefused: (error) => onEvent({ kind: "internal_error", error }),
     }),
@@ -155,7 +154,7 @@ function learnerProgressOf(options: MembershipTaskOptions): LearnerProgressRepor
     isReceiving: () => options.transport.isReceiving,
     lacksMemory: () => service.lacksMemory(replica.id),
     statuses: async () => {
-      const members = await service.clusterStatus({ timeoutMs: timing.electionTimeoutMsMin });
+      const members = await service.memberStatuses({ timeoutMs: timing.electionTimeoutMsMin });
       return members.map(({ status }) => status);
     },
   });

@@ -3,10 +3,13 @@
 import { ANONYMOUS, type AuthChange, authChangeIn, STATE_VERSIONS, VOUCHED } from "@raftkv/core/kv";
 import { isLoopback } from "../config/listen_address.ts";
 import type { ClusterVersion } from "../service/requests/cluster_version.ts";
-import type { KvService } from "../service/kv_service.ts";
+import type { StoreService } from "../service/services.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
 
-type AuthService = Pick<KvService, "guard" | "isStopping" | "proposeThen" | "readThen" | "status">;
+type AuthService = Pick<
+  StoreService,
+  "guard" | "isStopping" | "proposeThen" | "readThen" | "status"
+>;
 type AuthTaskOptions = Pick<NodeServiceOptions<unknown>, "config" | "store" | "onEvent">;
 
 /**

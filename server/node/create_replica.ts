@@ -8,7 +8,8 @@ import { Replica, type StateMachine } from "@raftkv/core/replica";
 import type { NodeConfig } from "../config/config.ts";
 import { timingOf } from "../config/timing.ts";
 import { ProgramMachine } from "../machine/program_machine.ts";
-import type { Monitor } from "../monitor/monitor.ts";
+import { hostStatusOf } from "../service/reports/host_status.ts";
+import type { ReportSources } from "../service/reports/sources.ts";
 
 /** The parts of a node that its replica needs. */
 export interface ReplicaSources<Result> {
@@ -22,14 +23,15 @@ export interface ReplicaSources<Result> {
   /** The members before the first entry of the log. */
   readonly initialConfiguration: Configuration;
   readonly random: Random;
-  readonly monitor: Monitor;
+  /** Returns the sources of the reports to peers. The replica asks only once it runs. */
+  readonly reported: () => ReportSources;
   /** Returns the protocol version of the link to a peer; 0 if it is not open. */
   readonly protocolVersionWith: (peer: NodeId) => number;
 }
 
 /** Creates a replica that continues from the store. */
 export function createReplica<Result>(parts: ReplicaSources<Result>): Replica<Result> {
-  const { config, incarnation, machine, store, monitor, protocolVersionWith } = parts;
+  const { config, incarnation, machine, store, reported, protocolVersionWith } = parts;
   const isOfProgram = machine instanceof ProgramMachine;
   const isUnderstoodBy = (peer: NodeId) =>
     protocolVersionWith(peer) >= VERSIONS.machineVersions.peer;
@@ -51,11 +53,13 @@ export function createReplica<Result>(parts: ReplicaSources<Result>): Replica<Re
     reporting: {
       stateVersion: config.clusterVersionMax ?? STATE_VERSIONS.latest,
       get quotaBytes() {
-        return monitor.quota?.bytes ?? config.quotaBytes ?? 0;
+        return reported().quota?.bytes ?? config.quotaBytes ?? 0;
       },
       isUnderstoodBy: (peer) => protocolVersionWith(peer) >= VERSIONS.deadlines.peer,
-      backupsFor: (version) => version < STATE_VERSIONS.etcd ? null : monitor.backups?.() ?? null,
-      hostFor: (version) => version < STATE_VERSIONS.etcd ? null : monitor.hostReport?.() ?? null,
+      backupsFor: (version) =>
+        version < STATE_VERSIONS.etcd ? null : reported().backups?.state ?? null,
+      hostFor: (version) =>
+        version < STATE_VERSIONS.etcd ? null : JSON.stringify(hostStatusOf(reported())),
       ...isOfProgram ? { machine: { versionMax: machine.versionMax, isUnderstoodBy } } : {},
     },
   });

@@ -5,8 +5,11 @@ import { ApiError, invariant, LIMITS } from "@raftkv/core";
 import { MachineGuard } from "../auth/machine_guard.ts";
 import { createMachineApp } from "../http/machine_app.ts";
 import { GrpcError, refuseCall, STATUS } from "../listener/grpc.ts";
-import type { Callbacks, CallOptions, ReadConsistency, TimeLimit } from "../service/kv_service.ts";
+import type { Callbacks, CallOptions, ReadConsistency, TimeLimit } from "../service/services.ts";
 import { catchingUpFailure, stateLostFailure } from "../service/requests/refusals.ts";
+import { NodeReports } from "../service/reports/node_reports.ts";
+import { NodeAdmin } from "./admin_service.ts";
+import { createBackups } from "./create_backups.ts";
 import type { NodeApi } from "./node_options.ts";
 import { NodeService, type NodeServiceOptions } from "./node_service.ts";
 
@@ -71,11 +74,6 @@ export class MachineService<Result> extends NodeService<Result> {
     else this.awaitState(options).then(resolve, reject);
   }
 
-  compareContents(): Promise<never> {
-    const message = "The members of a program's state machine compare only commands and results.";
-    return Promise.reject(new ApiError("invalid_argument", message));
-  }
-
   /** @throws {ApiError} if the node has not caught up since its start, or lost its state to damage */
   requireState(): void {
     if (this.isStateLost) throw stateLostFailure();
@@ -86,14 +84,23 @@ export class MachineService<Result> extends NodeService<Result> {
 /** Puts the routes of operators in front of a service. The node refuses WebSockets and gRPC. */
 export function createMachineApi<Result>(
   service: MachineService<Result>,
-  options: Pick<NodeServiceOptions<unknown>, "onInternalError" | "origins">,
+  options: NodeServiceOptions<Result>,
 ): NodeApi<MachineService<Result>> {
-  return {
+  const { replica, nodeGauges: node } = options;
+  const admin = new NodeAdmin(service, options);
+  const backups = createBackups({ service, admin }, options);
+  const services = {
     service,
-    app: createMachineApp(service, options),
+    admin,
+    reports: new NodeReports({ service, replica, node, backups }),
+  };
+  return {
+    ...services,
+    backups,
+    app: createMachineApp(services, options),
     acceptClient: (socket) => socket.close(1008, "This node has no WebSocket interface"),
     serveGrpc: (stream) =>
       refuseCall(stream, new GrpcError(STATUS.unimplemented, "This node has no gRPC API")),
-    parts: service.parts(),
+    parts: [admin, ...service.parts()],
   };
 }

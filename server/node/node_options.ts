@@ -4,18 +4,16 @@ import type { Storage, Transport } from "@raftkv/core";
 import type { Hono } from "hono";
 import type { Configuration, Entry, Member, NodeId, StoredEntry } from "@raftkv/core/raft";
 import type { Replica, StateMachine } from "@raftkv/core/replica";
-import type { Credentials } from "../auth/credentials.ts";
-import type { NodeConfig } from "../config/config.ts";
+import type { ScheduledBackups } from "../backups/schedule.ts";
 import type { Origins } from "../config/origins.ts";
-import type { Host } from "../host/host.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import type { GrpcHandler } from "../listener/grpc.ts";
 import type { HttpRequest } from "../listener/message.ts";
 import type { Listener } from "../listener/options.ts";
-import type { NodeEvent } from "../monitor/node_events.ts";
-import type { ByteBudget } from "../flow/mod.ts";
+import type { NodeReports } from "../service/reports/node_reports.ts";
+import type { Services } from "../service/services.ts";
 import type { NodePart } from "./node_parts.ts";
-import type { NodeService, NodeServiceOptions } from "./node_service.ts";
+import type { NodeResources, NodeService, NodeServiceOptions } from "./node_service.ts";
 
 /** The checks of a log at the start. */
 export interface LogChecks {
@@ -25,9 +23,11 @@ export interface LogChecks {
   readonly checkLog?: (entries: readonly StoredEntry[]) => void;
 }
 
-/** The service of a node, and the interfaces through which clients reach it. */
-export interface NodeApi<Service> {
-  readonly service: Service;
+/** The services of a node, and the interfaces through which clients reach them. */
+export interface NodeApi<Service> extends Services<Service> {
+  readonly reports: NodeReports;
+  /** The schedule, which the node starts; null if it writes no backups. */
+  readonly backups: ScheduledBackups | null;
   /** The HTTP API. */
   readonly app: Hono;
   /** Serves a client's WebSocket. */
@@ -55,16 +55,6 @@ export interface LoopParts {
   readonly transport: Transport;
   /** Identifies the data directory; undefined without one. */
   readonly incarnation: string | undefined;
-}
-
-/** The parts that a node has from the first step of its start. */
-export interface NodeResources {
-  readonly host: Host;
-  readonly config: NodeConfig;
-  /** The memory for large requests and responses. */
-  readonly budget: ByteBudget;
-  readonly credentials: Credentials;
-  readonly onEvent: (event: NodeEvent) => void;
 }
 
 /** Everything that a node consists of. */

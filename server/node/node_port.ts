@@ -11,7 +11,8 @@ import { listen } from "../listener/listener.ts";
 import type { Listener } from "../listener/options.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { OldPeers } from "../membership/old_peers.ts";
-import type { NodeApi, NodeResources } from "./node_options.ts";
+import type { NodeApi } from "./node_options.ts";
+import type { NodeResources } from "./node_service.ts";
 import type { Node } from "./running_node.ts";
 
 /** Refuses requests and sockets until it has a node. */

@@ -2,54 +2,49 @@
 // and its replies end them.
 
 import { ApiError, invariant, type Storage } from "@raftkv/core";
-import type { TypeOf } from "@raftkv/core/api";
 import { appliedVersionOf, oldestPeerProtocolFor, VERSIONS } from "@raftkv/core/internal";
-import type { Member, NodeId, NodeStatus, SnapshotMeta } from "@raftkv/core/raft";
+import type { Member, NodeId, NodeStatus } from "@raftkv/core/raft";
 import type {
-  ContentStatus,
   Input,
   MemberStatus,
-  ReceivedReport,
   Replica,
   StateMachine,
   StateRestorer,
 } from "@raftkv/core/replica";
+import type { AuditLog } from "../auth/audit_log.ts";
+import type { Credentials } from "../auth/credentials.ts";
+import type { Guard } from "../auth/guard.ts";
+import type { NodeConfig } from "../config/config.ts";
+import type { Origins } from "../config/origins.ts";
+import { type ByteBudget, type Pin, viewPin } from "../flow/mod.ts";
+import type { Host } from "../host/host.ts";
+import type { Monitor } from "../monitor/monitor.ts";
+import type { NodeEvent } from "../monitor/node_events.ts";
+import type { NodeGauges, ReportedService } from "../service/reports/sources.ts";
+import { catchingUpFailure, stateLostFailure } from "../service/requests/refusals.ts";
+import { ReplicaRequests } from "../service/requests/replica_requests.ts";
 import type {
   Callbacks,
   CallOptions,
   CaptureOptions,
-  ChangeRequest,
-  ClusterService,
   Membership,
-  NewLeader,
   ReadConsistency,
-  RunAtUrl,
-  StoreView,
   TimeLimit,
-} from "../service/kv_service.ts";
-import {
-  catchingUpFailure,
-  checkMembersFit,
-  membershipFailureOf,
-  stateLostFailure,
-  transferFailureOf,
-} from "../service/requests/refusals.ts";
-import type { AuditLog } from "../auth/audit_log.ts";
-import type { Guard } from "../auth/guard.ts";
-import type { Credentials } from "../auth/credentials.ts";
-import type { NodeConfig } from "../config/config.ts";
-import type { Origins } from "../config/origins.ts";
-import { runAt } from "../membership/members_client.ts";
-import type { Monitor } from "../monitor/monitor.ts";
-import type { NodeEvent } from "../monitor/node_events.ts";
-import type { ByteBudget } from "../flow/mod.ts";
-import type { Host } from "../host/host.ts";
-import { ReplicaRequests } from "../service/requests/replica_requests.ts";
+} from "../service/services.ts";
 import type { NodePart } from "./node_parts.ts";
 
-/** Dependencies of the service of a node. */
-export interface NodeServiceOptions<Result> {
+/** The parts that a node has from the first step of its start. */
+export interface NodeResources {
   readonly host: Host;
+  readonly config: NodeConfig;
+  /** The memory for large requests and responses. */
+  readonly budget: ByteBudget;
+  readonly credentials: Credentials;
+  readonly onEvent: (event: NodeEvent) => void;
+}
+
+/** Dependencies of the service of a node. */
+export interface NodeServiceOptions<Result> extends NodeResources {
   readonly clusterId: string;
   /** The state machine that the replica applies entries to. */
   readonly machine: StateMachine<Result>;
@@ -60,19 +55,15 @@ export interface NodeServiceOptions<Result> {
   readonly push: (input: Input) => void;
   /** Reports an exception that no code expected. */
   readonly onInternalError: (thrown: unknown) => void;
-  readonly config: NodeConfig;
-  readonly credentials: Credentials;
   readonly origins: Origins;
-  /** The budget that the service shares with the listener. */
-  readonly budget: ByteBudget;
   readonly monitor: Monitor;
+  readonly nodeGauges: () => NodeGauges;
   /** Returns the protocol version of the link to a peer; 0 if it is not open. */
   readonly protocolVersionWith: (peer: NodeId) => number;
-  readonly onEvent: (event: NodeEvent) => void;
 }
 
 /** The calls that every node answers. A subclass adds those of its state machine. */
-export abstract class NodeService<Result> implements ClusterService {
+export abstract class NodeService<Result> implements ReportedService {
   readonly host: Host;
   readonly budget: ByteBudget;
   readonly monitor: Monitor;
@@ -81,7 +72,6 @@ export abstract class NodeService<Result> implements ClusterService {
   /** The node sets it when it learns that it is no member. */
   isRemoved = false;
   readonly #options: NodeServiceOptions<Result>;
-  readonly #closed = new AbortController();
   #reportedVersion = VERSIONS.first.state;
 
   constructor(options: NodeServiceOptions<Result>) {
@@ -103,8 +93,6 @@ export abstract class NodeService<Result> implements ClusterService {
     callbacks: Callbacks<unknown>,
   ): void;
 
-  abstract compareContents(limit: TimeLimit): Promise<TypeOf<"ContentComparison">>;
-
   /** The oldest version of the peer protocol whose nodes can read the state. */
   get peerVersionMin(): number {
     return oldestPeerProtocolFor(this.clusterVersion);
@@ -121,10 +109,9 @@ export abstract class NodeService<Result> implements ClusterService {
    */
   async saveAtStop(): Promise<void> {}
 
-  /** Returns the first parts of the node's list. */
+  /** Returns its parts for the node's list. */
   parts(): readonly NodePart[] {
     return [
-      { close: () => this.#closed.abort(new ApiError("stopping")) },
       // First to stop, so that the work which later parts end cannot send a new request.
       { stop: () => this.requests.stop(), close: () => this.requests.close() },
       { onTurn: () => this.#reportVersion() },
@@ -178,16 +165,8 @@ export abstract class NodeService<Result> implements ClusterService {
     }
   }
 
-  get isShortOfRoom(): boolean {
-    return this.#options.replica.isShortOfRoom;
-  }
-
-  get reports(): ReadonlyMap<NodeId, ReceivedReport> {
-    return this.#options.replica.reports;
-  }
-
-  get contents(): ContentStatus {
-    return this.#options.replica.contents;
+  pinView(): Pin {
+    return viewPin(this);
   }
 
   status(): NodeStatus {
@@ -207,47 +186,6 @@ export abstract class NodeService<Result> implements ClusterService {
     return false;
   }
 
-  async runAt(url: string, { timeoutMs }: TimeLimit): Promise<RunAtUrl> {
-    const { host, credentials } = this.#options;
-    return await runAt(url, { host, credentials, timeoutMs, signal: this.#closed.signal });
-  }
-
-  async changeMembership(
-    { change, expectedIndex }: ChangeRequest,
-    limit: TimeLimit,
-  ): Promise<Membership> {
-    checkMembersFit(this.members(), [...change.add, ...change.move]);
-    const [first, ...others] = this.members();
-    // After a restart, a node without a directory has forgotten its vote and could vote twice. A node
-    // with a directory has an incarnation in its first entry.
-    if (change.add.length > 0 && others.length === 0 && first?.incarnation === undefined) {
-      const message = "The only member keeps its data in memory and cannot add others.";
-      throw new ApiError("change_in_progress", message);
-    }
-    const reply = await this.requests.replyTo(limit, (requestId, deadlineMs) => ({
-      kind: "change_membership",
-      requestId,
-      change,
-      expectedIndex,
-      deadlineMs,
-    }));
-    if (reply.kind === "membership_refused") throw membershipFailureOf(reply.reason);
-    invariant(reply.kind === "membership_changed", "a change ends in a configuration");
-    const { index, configuration } = reply;
-    return { index, isCommitted: true, configuration };
-  }
-
-  async transferLeadership(target: NodeId | null, limit: TimeLimit): Promise<NewLeader> {
-    const reply = await this.requests.replyTo(limit, (requestId, deadlineMs) => ({
-      kind: "transfer_leadership",
-      target,
-      answer: { requestId, deadlineMs },
-    }));
-    if (reply.kind === "transfer_refused") throw transferFailureOf(reply.reason);
-    invariant(reply.kind === "leadership_transferred", "a transfer ends in a leader");
-    return reply;
-  }
-
   /** Resolves when a read may see the node's state; a linearizable one if no other is given. */
   readable({ consistency = "linearizable", timeoutMs }: CaptureOptions): Promise<unknown> {
     return new Promise((resolve, reject) =>
@@ -255,18 +193,8 @@ export abstract class NodeService<Result> implements ClusterService {
     );
   }
 
-  async capture(options: CaptureOptions): Promise<StoreView> {
-    await this.readable(options);
-    const { replica, machine } = this.#options;
-    const captured = replica.capture(() => this.backupSlices());
-    if (captured !== null) {
-      return { ...captured, revision: machine.revision, storeId: this.storeId };
-    }
-    throw new ApiError("no_leader", "The node is installing a snapshot: try another node.");
-  }
-
   /** Returns the present state as a backup holds it. */
-  protected backupSlices(): Iterable<Uint8Array> {
+  backupSlices(): Iterable<Uint8Array> {
     return this.#options.machine.snapshot();
   }
 
@@ -275,17 +203,7 @@ export abstract class NodeService<Result> implements ClusterService {
     return this.#options.machine.verifier?.();
   }
 
-  async takeSnapshot(limit: TimeLimit): Promise<SnapshotMeta> {
-    const reply = await this.requests.replyTo(limit, (requestId, deadlineMs) => ({
-      kind: "take_snapshot",
-      requestId,
-      deadlineMs,
-    }));
-    invariant(reply.kind === "snapshot_taken", "a request for a snapshot ends in one");
-    return reply.meta;
-  }
-
-  async clusterStatus(limit: TimeLimit): Promise<readonly MemberStatus[]> {
+  async memberStatuses(limit: TimeLimit): Promise<readonly MemberStatus[]> {
     const reply = await this.requests.replyTo(limit, (requestId, deadlineMs) => ({
       kind: "cluster_status",
       requestId,

@@ -6,10 +6,13 @@
 
 import { quotaKeeping, quotasIn } from "@raftkv/core/internal";
 import type { KvStateMachine } from "@raftkv/core/kv";
-import type { KvService } from "../service/kv_service.ts";
+import type { StoreService } from "../service/services.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
 
-type QuotaService = Pick<KvService, "isStopping" | "membership" | "nodeId" | "readThen" | "status">;
+type QuotaService = Pick<
+  StoreService,
+  "isStopping" | "membership" | "nodeId" | "readThen" | "status"
+>;
 
 interface OwnQuotaOptions extends Pick<NodeServiceOptions<unknown>, "config" | "store"> {
   readonly machine: KvStateMachine;

@@ -10,7 +10,7 @@ import { LostLogError } from "@raftkv/storage";
 import { sleep } from "../host/clock.ts";
 import type { MachineResult } from "../machine/definition.ts";
 import type { AnyProgramMachine } from "../machine/program_machine.ts";
-import type { TimeLimit } from "../service/kv_service.ts";
+import type { TimeLimit } from "../service/services.ts";
 import { MachineService } from "./machine_service.ts";
 import type { NodePart } from "./node_parts.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
@@ -94,9 +94,9 @@ export class ProgramService extends MachineService<Result> {
 
   /** Returns the members that are away, or have not reported that they agree to a later version. */
   #outdatedMembers(): readonly string[] {
-    const { version } = this.#machine;
+    const { machine: { version }, replica } = this.#options;
     return this.members().map(({ id }) => id).filter((id) => {
-      const { machineVersionMax = 0, stateVersion = 0 } = this.reports.get(id) ?? {};
+      const { machineVersionMax = 0, stateVersion = 0 } = replica.reports.get(id) ?? {};
       return machineVersionMax <= version || stateVersion < VERSIONS.machineVersions.state;
     });
   }
@@ -138,7 +138,7 @@ export class ProgramService extends MachineService<Result> {
     );
   }
 
-  protected override backupSlices(): Iterable<Uint8Array> {
+  override backupSlices(): Iterable<Uint8Array> {
     try {
       return this.#machine.backup();
     } catch (error) {

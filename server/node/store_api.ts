@@ -1,12 +1,7 @@
-// Builds the API of a node that replicates the key-value store. The service comes first and is complete
-// before any other part gets it. The four interfaces and the node's own tasks are its callers.
+// Builds the API of a node that replicates the key-value store. Each of its services is complete
+// before any other part gets it. The four interfaces and the node's own tasks are their callers.
 
-import {
-  isLeaderCommand,
-  type KvStateMachine,
-  type RequestKey,
-  requestKeyOf,
-} from "@raftkv/core/kv";
+import { isLeaderCommand, type RequestKey, requestKeyOf } from "@raftkv/core/kv";
 import { Dispatcher } from "../etcd/protocol/dispatcher.ts";
 import { loadGrpc } from "../etcd/protocol/load_grpc.ts";
 import { createEtcdService } from "../etcd/service.ts";
@@ -17,26 +12,29 @@ import { AtomicWrites } from "../kv_connect/atomic_writes.ts";
 import type { GrpcHandler } from "../listener/grpc.ts";
 import { MemoryObserver } from "../monitor/memory_level.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import type { KvService } from "../service/kv_service.ts";
+import { NodeReports } from "../service/reports/node_reports.ts";
+import type { StoreGauges } from "../service/reports/sources.ts";
+import type { Services, StoreService } from "../service/services.ts";
 import { LARGE_READS_MAX } from "../steps.ts";
 import { WebSocketConnections } from "../websocket/websocket_connections.ts";
+import { StoreAdmin } from "./admin_service.ts";
 import { AuthTasks } from "./auth_tasks.ts";
-import { KvNodeService, type KvNodeServiceOptions } from "./kv_node_service.ts";
+import { createBackups } from "./create_backups.ts";
+import { ReplicatedStore, type ReplicatedStoreOptions } from "./store_service.ts";
 import type { NodeApi } from "./node_options.ts";
 import type { NodePart } from "./node_parts.ts";
 import { OwnQuota } from "./own_quota.ts";
 
-/** Creates the service of a store, and HTTP, WebSockets, Deno KV and etcd's API in front of it. */
-export function createStoreApi(options: KvNodeServiceOptions): NodeApi<KvNodeService> {
-  const { config, machine, monitor, replica, onEvent } = options;
-  const service = new KvNodeService(options);
+/** Creates the services of a store, and HTTP, WebSockets, Deno KV and etcd's API in front. */
+export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<ReplicatedStore> {
+  const { config, machine, monitor, replica, nodeGauges: node, onEvent } = options;
+  const service = new ReplicatedStore(options);
   const { version, writeQueue, events } = service;
   const authTasks = new AuthTasks(service, version, options);
   const quota = new OwnQuota(service, options);
-  const { app, sockets, atomicWrites, etcd } = createInterfaces(service, options);
-
-  monitor.quota = quota;
-  monitor.store = () => ({
+  const admin = new StoreAdmin(service, options);
+  const backups = createBackups({ service, admin }, options);
+  const store = (): StoreGauges => ({
     keys: machine.size,
     revision: machine.revision,
     compactRevision: machine.compactRevision,
@@ -44,14 +42,19 @@ export function createStoreApi(options: KvNodeServiceOptions): NodeApi<KvNodeSer
     quota: service.memory,
     socketWatches: sockets.watchCount,
   });
-  if (config.logLevel === "debug") logRequests(service, machine, onEvent);
+  const reports = new NodeReports({ service, replica, node, store, quota, backups });
+  const services = { service, admin, reports };
+  const { app, sockets, atomicWrites, etcd } = createInterfaces(services, options);
+  if (config.logLevel === "debug") logApplied(options);
 
   return {
-    service,
+    ...services,
+    backups,
     app,
     acceptClient: (socket, request) => sockets.accept(socket, callerOf(service, request)),
     serveGrpc: lazyGrpcHandler(etcd),
     parts: [
+      admin,
       ...service.parts(),
       memoryReporter(service, onEvent),
       { onTurn: (nowMs) => authTasks.onTurn(nowMs) },
@@ -68,7 +71,8 @@ export function createStoreApi(options: KvNodeServiceOptions): NodeApi<KvNodeSer
   };
 }
 
-function createInterfaces(service: KvNodeService, options: KvNodeServiceOptions) {
+function createInterfaces(services: Services<ReplicatedStore>, options: ReplicatedStoreOptions) {
+  const { service } = services;
   const { config, machine, origins, onInternalError } = options;
   const node = {
     service,
@@ -81,14 +85,14 @@ function createInterfaces(service: KvNodeService, options: KvNodeServiceOptions)
   const atomicWrites = new AtomicWrites(node);
   const etcd = new Dispatcher({
     service,
-    methods: createEtcdService(node, config),
+    methods: createEtcdService({ ...node, ...services }, config),
     requestBytesMax: config.etcdRequestBytesMax,
     electionTimeoutMs: config.timing.electionTimeoutMsMin,
     onInternalError,
   });
-  const sockets = new WebSocketConnections(service, { onInternalError });
+  const sockets = new WebSocketConnections(services, { onInternalError });
   const denoKv = { node, writes: atomicWrites };
-  const app = createApp(service, { onInternalError, origins, denoKv, etcd, sockets });
+  const app = createApp(services, { onInternalError, origins, denoKv, etcd, sockets });
   return { app, sockets, atomicWrites, etcd };
 }
 
@@ -105,7 +109,7 @@ function lazyGrpcHandler(etcd: Dispatcher): GrpcHandler {
 
 /** Returns a part that reports when the store nears its quota, reaches it, or falls below it. */
 function memoryReporter(
-  service: Pick<KvService, "events" | "host" | "memory">,
+  service: Pick<StoreService, "events" | "host" | "memory">,
   onEvent: (event: NodeEvent) => void,
 ): NodePart {
   const { events, host: { clock } } = service;
@@ -120,27 +124,10 @@ function memoryReporter(
   };
 }
 
-/**
- * Reports each response of a node, and each command that it applies as the leader. An operator can follow
- * a request to the leader by these events.
- */
-function logRequests(
-  service: Pick<KvService, "guard" | "monitor" | "status">,
-  machine: KvStateMachine,
-  onEvent: (event: NodeEvent) => void,
-): void {
-  service.monitor.onRequest = ({ caller, durationMs, ...request }) =>
-    onEvent({
-      kind: "request",
-      requestId: caller.requestId,
-      ...request,
-      durationMs: Math.round(durationMs * 100) / 100,
-      token: service.guard.tokenOf(caller)?.name ?? "",
-      address: caller.address,
-      leader: service.status().leaderId,
-    });
+/** Reports each command that the node applies as the leader, so that an operator can follow a request. */
+function logApplied({ machine, replica, onEvent }: ReplicatedStoreOptions): void {
   machine.onApplied = ({ index, command, author, result }) => {
-    if (isLeaderCommand(command) || service.status().role !== "leader") return;
+    if (isLeaderCommand(command) || replica.status().role !== "leader") return;
     const requestId = author.requestId || textOf(requestKeyOf(command));
     onEvent({ kind: "applied", requestId, index, revision: result.revision ?? 0 });
   };

@@ -169,7 +169,7 @@ const NEW_TOKEN_FAILURES = [
 export const createToken = operation("createToken", {
   fields: NEW_TOKEN,
   failures: NEW_TOKEN_FAILURES,
-  call: (request, host) => {
+  call: (request, { service: { host } }) => {
     const secret = newToken(host);
     return newTokenCall({ ...request, hash: hashOf(secret) }, { token: secret });
   },

@@ -4,7 +4,7 @@ import type { ApiError } from "@raftkv/core/api";
 import type { Caller } from "@raftkv/core/kv";
 import type { NodeId } from "@raftkv/core/raft";
 import { type BackupHeader, encodeBackup } from "@raftkv/storage/backup";
-import type { CaptureOptions, ClusterService } from "../service/kv_service.ts";
+import type { CaptureOptions, Services, ServingNode } from "../service/services.ts";
 import { execute } from "../service/calls/service_call.ts";
 
 /** A backup that is still to be encoded. */
@@ -24,7 +24,7 @@ const NEEDS = { kind: "right", right: "snapshots" } as const;
  * @throws {ApiError} if the caller may not, or the read fails
  */
 export async function beginBackup(
-  service: ClusterService,
+  { service, admin }: Pick<Services<ServingNode>, "service" | "admin">,
   caller: Caller,
   options: CaptureOptions,
 ): Promise<OnlineBackup> {
@@ -34,7 +34,7 @@ export async function beginBackup(
     needs: NEEDS,
     ...isStale ? {} : { confirmMs: options.timeoutMs },
     audited: { action: "backup" },
-    respond: () => service.capture(options),
+    respond: () => admin.capture(options),
   }, caller);
   const identity = { clusterId: service.clusterId, nodeId: service.nodeId as NodeId };
   // The history stays out: only the schedule needs it, and older clients cannot read it.

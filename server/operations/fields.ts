@@ -8,7 +8,7 @@ import type { FailureCode } from "@raftkv/core/api";
 import { INT64_MAX, INT64_MIN, type Key, keyFromBytes, keyFromText } from "@raftkv/core/kv";
 import * as z from "zod";
 import { ExactNumber } from "../json/raw_json.ts";
-import { type CallOptions, TIMEOUT_MS_DEFAULT } from "../service/kv_service.ts";
+import { type CallOptions, TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 import type { Consistency } from "../service/response_info.ts";
 
 /** The longest timeout of a request, in milliseconds. */

@@ -15,11 +15,16 @@ import { memberNamed, succession } from "@raftkv/core/internal";
 import { healingChange } from "@raftkv/core/replica";
 import * as z from "zod";
 import { parseNodeId, parseNodeUrl } from "../config/cluster_list.ts";
-import { type ClusterService, type Membership, TIMEOUT_MS_DEFAULT } from "../service/kv_service.ts";
+import {
+  type AdminService,
+  type Membership,
+  type Services,
+  type ServingNode,
+  TIMEOUT_MS_DEFAULT,
+} from "../service/services.ts";
 import { consistency, flag, integer, refuse, rule, text, timeout } from "./fields.ts";
 import { clusterOperation, type Parsed } from "./operation.ts";
 import type { ClusterCall } from "../service/calls/service_call.ts";
-import { waitOf } from "../service/reports/learner_waits.ts";
 import type { Host } from "../host/host.ts";
 import { seededRandom } from "../host/random.ts";
 
@@ -64,14 +69,14 @@ const memberUrl = z.strictObject({ id: member, url }, rule("must be an object"))
 /** Lists the members. */
 export const members = clusterOperation("members", {
   fields: { consistency, timeout },
-  call: ({ consistency = "linearizable", timeout: timeoutMs = TIMEOUT_MS_DEFAULT }) => ({
+  call: ({ consistency = "linearizable", timeout: timeoutMs = TIMEOUT_MS_DEFAULT }, services) => ({
     kind: "read",
     needs: { kind: "token" },
     // Once a read is allowed, the node has applied every earlier configuration.
     freshness: { consistency, isOfMembers: true },
     timeoutMs,
     respond: (_, { service }) => ({
-      json: JSON.stringify(membersResponse(service, service.membership())),
+      json: JSON.stringify(membersResponse(services, service.membership())),
     }),
   }),
 });
@@ -121,7 +126,10 @@ export const changeMembers = clusterOperation("changeMembers", {
  *
  * @throws {ApiError} if the fields contradict each other
  */
-function changeCall(request: Parsed<typeof CHANGE_FIELDS>, host: Host): ClusterCall {
+function changeCall(
+  request: Parsed<typeof CHANGE_FIELDS>,
+  services: Services<ServingNode>,
+): ClusterCall {
   const { add = [], replace = [], remove = [], promote = [], move = [] } = request;
   const { expectedIndex = null, timeout: timeoutMs = TIMEOUT_MS_DEFAULT } = request;
   const joining = [
@@ -140,7 +148,7 @@ function changeCall(request: Parsed<typeof CHANGE_FIELDS>, host: Host): ClusterC
   }
   checkOnce(named);
   const change: MembershipChange = {
-    add: joining.map((node) => ({ id: randomNodeId(host), ...node })),
+    add: joining.map((node) => ({ id: randomNodeId(services.service.host), ...node })),
     remove,
     promote,
     move,
@@ -153,9 +161,9 @@ function changeCall(request: Parsed<typeof CHANGE_FIELDS>, host: Host): ClusterC
     respond: async (service) => {
       const request = withLearnersReplaced(withIds(change, service), { service, expectedIndex });
       const membership = heal === undefined
-        ? await service.changeMembership(request, { timeoutMs })
-        : await healMember(service, { ...heal, timeoutMs });
-      return { json: JSON.stringify(membersResponse(service, membership)) };
+        ? await services.admin.changeMembership(request, { timeoutMs })
+        : await healMember(services, { ...heal, timeoutMs });
+      return { json: JSON.stringify(membersResponse(services, membership)) };
     },
   };
 }
@@ -169,14 +177,14 @@ export const moveLeader = clusterOperation("moveLeader", {
     }),
   },
   failures: ["member_not_found", "not_a_voter", "no_heir", "not_taken_over"],
-  call: ({ member = null, timeout: timeoutMs = TIMEOUT_MS_DEFAULT }) => ({
+  call: ({ member = null, timeout: timeoutMs = TIMEOUT_MS_DEFAULT }, { admin }) => ({
     kind: "node",
     needs: { kind: "right", right: "members" },
     confirmMs: timeoutMs,
     audited: { action: "move_leader", member },
     respond: async (service) => {
       const target = member === null ? null : idOf(member, service);
-      const { leaderId, term } = await service.transferLeadership(target, { timeoutMs });
+      const { leaderId, term } = await admin.transferLeadership(target, { timeoutMs });
       if (target !== null && leaderId !== target) {
         const message = `${leaderId} won the election in term ${term}, and leads.`;
         throw new ApiError("not_taken_over", message, "unknown");
@@ -190,7 +198,7 @@ export const moveLeader = clusterOperation("moveLeader", {
 
 /** Adds the successor of a member that lost its directory, unless the members change meanwhile. */
 async function healMember(
-  service: ClusterService,
+  { service, admin }: Services<ServingNode>,
   { url, name: given, run, timeoutMs }: {
     readonly url: string;
     readonly name?: string | undefined;
@@ -198,14 +206,14 @@ async function healMember(
     readonly timeoutMs: number;
   },
 ): Promise<Membership> {
-  if (run !== undefined) await checkReached(service, { url, run, timeoutMs });
+  if (run !== undefined) await checkReached(admin, { url, run, timeoutMs });
   const { configuration, index } = service.membership();
   const former = configuration.members.find((member) => member.url === url)?.id;
   const name = given ?? nameOf(former ?? randomNodeId(service.host)).slice(0, NAME_LENGTH_MAX);
   const id = successorId(name, seededRandom(service.host));
   const change = healingChange(configuration, { id, url });
   try {
-    return await service.changeMembership({ change, expectedIndex: index }, { timeoutMs });
+    return await admin.changeMembership({ change, expectedIndex: index }, { timeoutMs });
   } catch (error) {
     if (!(error instanceof ApiError) || error.code !== "already_member") throw error;
     throw new ApiError(
@@ -220,14 +228,14 @@ async function healMember(
  * them a node that really heals.
  */
 async function checkReached(
-  service: ClusterService,
+  admin: AdminService,
   { url, run, timeoutMs }: {
     readonly url: string;
     readonly run: string;
     readonly timeoutMs: number;
   },
 ): Promise<void> {
-  const found = await service.runAt(url, { timeoutMs: Math.min(timeoutMs, REACH_MS_MAX) });
+  const found = await admin.runAt(url, { timeoutMs: Math.min(timeoutMs, REACH_MS_MAX) });
   const advice =
     "It may be a clone: to add it, start it with --join and its own URL as --advertise.";
   if ("reason" in found) {
@@ -243,7 +251,7 @@ const REACH_MS_MAX = 1_000;
 /** Returns a change with ids in place of names. */
 function withIds(
   { add, remove, promote, move }: MembershipChange,
-  service: ClusterService,
+  service: ServingNode,
 ): MembershipChange {
   const id = (name: NodeId) => idOf(name, service);
   return {
@@ -261,7 +269,7 @@ function withIds(
 function withLearnersReplaced(
   change: MembershipChange,
   { service, expectedIndex }: {
-    readonly service: ClusterService;
+    readonly service: ServingNode;
     readonly expectedIndex: number | null;
   },
 ): { readonly change: MembershipChange; readonly expectedIndex: number | null } {
@@ -281,7 +289,7 @@ function withLearnersReplaced(
 }
 
 /** Returns the id of the only member with a name, or else the name itself. */
-function idOf(name: NodeId, service: ClusterService): NodeId {
+function idOf(name: NodeId, service: ServingNode): NodeId {
   return memberNamed(name, service.members())?.id ?? name;
 }
 
@@ -301,7 +309,7 @@ function checkOnce(named: readonly NodeId[]): void {
 
 /** Returns a membership as the API shows it. */
 function membersResponse(
-  service: ClusterService,
+  { service, reports }: Services<ServingNode>,
   { index, isCommitted, configuration }: Membership,
 ): MembersAnswer {
   return {
@@ -311,7 +319,7 @@ function membersResponse(
     joint: isJoint(configuration),
     committed: isCommitted,
     members: configuration.members.map((member) => {
-      const waitsFor = waitOf(service, { id: member.id, configuration });
+      const waitsFor = reports.learnerWait(member.id, configuration);
       return {
         ...memberJson(member, configuration),
         ...waitsFor === undefined ? {} : { waitsFor },

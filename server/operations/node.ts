@@ -5,14 +5,13 @@ import { isOverLimit } from "@raftkv/core/internal";
 import type { Caller } from "@raftkv/core/kv";
 import type { Guard } from "../auth/guard.ts";
 import { roleJson } from "../json/auth_json.ts";
-import { hostStatusOfMember } from "../service/reports/host_status.ts";
-import type { KvService } from "../service/kv_service.ts";
+import type { ReportService, StoreService } from "../service/services.ts";
 import { operation } from "./operation.ts";
 
 /** Describes the node. */
 export const node = operation("node", {
   fields: {},
-  call: () => ({
+  call: (_, { reports }) => ({
     kind: "node",
     needs: { kind: "token" },
     respond: (service, caller) => {
@@ -26,18 +25,16 @@ export const node = operation("node", {
         permissions: permissionsOf(guard, caller),
         ...token && { tokenName: token.name },
         events: monitor.recentEvents.all,
-        ...historyOf(service),
+        ...historyOf(service, reports),
       };
       return { json: JSON.stringify(response) };
     },
   }),
 });
 
-function historyOf(service: KvService): Pick<NodeAnswer, "history"> {
+function historyOf(service: StoreService, reports: ReportService): Pick<NodeAnswer, "history"> {
   const { leaderId } = service.status();
-  const retention = leaderId === null
-    ? undefined
-    : hostStatusOfMember(service, leaderId)?.retention;
+  const retention = leaderId === null ? undefined : reports.hostStatus(leaderId)?.retention;
   if (retention === undefined) return {};
   const { memory, events: { revision, compactRevision } } = service;
   const revisions = revision - compactRevision;

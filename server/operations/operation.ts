@@ -12,7 +12,7 @@ import {
 } from "@raftkv/core/api";
 import * as z from "zod";
 import type { ClusterCall, ServiceCall } from "../service/calls/service_call.ts";
-import type { Host } from "../host/host.ts";
+import type { Services, ServingNode } from "../service/services.ts";
 
 /** Fields by name. */
 export type Fields = Readonly<Record<string, z.ZodType>>;
@@ -56,14 +56,14 @@ export interface Implementation<Request = unknown, Call = ServiceCall>
    *
    * @throws {ApiError} if the fields contradict each other
    */
-  call(request: Request, host: Host): Call;
+  call(request: Request, services: Services<ServingNode>): Call;
 
   /**
    * Validates the fields and returns the call.
    *
    * @throws {ApiError} as `parse` and `call`
    */
-  parseCall(fields: unknown, host: Host): Call;
+  parseCall(fields: unknown, services: Services<ServingNode>): Call;
 }
 
 /** The values of fields after validation. */
@@ -117,7 +117,7 @@ const BODY_FAILURES: readonly FailureCode[] = ["invalid_json", "invalid_body", "
 
 /** The rules of an operation, and the call that its request becomes. */
 interface OperationRules<Own extends Fields, Call> extends RequestRules<Own> {
-  readonly call: (request: Parsed<Own>, host: Host) => Call;
+  readonly call: (request: Parsed<Own>, services: Services<ServingNode>) => Call;
 }
 
 /** Implements an operation of the table for the key-value store. */
@@ -138,9 +138,9 @@ export function clusterOperation<Name extends OperationName, Own extends FieldsF
 
 function withCall<Request, Call>(
   schema: RequestSchema<Request>,
-  call: (request: Request, host: Host) => Call,
+  call: (request: Request, services: Services<ServingNode>) => Call,
 ): Implementation<Request, Call> {
-  return { ...schema, call, parseCall: (fields, host) => call(schema.parse(fields), host) };
+  return { ...schema, call, parseCall: (fields, services) => call(schema.parse(fields), services) };
 }
 
 /** Creates the schema of a message that controls a WebSocket. */

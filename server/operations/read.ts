@@ -13,7 +13,7 @@ import {
   type RangeRequest,
 } from "@raftkv/core/kv";
 import { getJson, listJson, listParts } from "../json/kv_json.ts";
-import type { ReadConsistency } from "../service/kv_service.ts";
+import type { ReadConsistency } from "../service/services.ts";
 import { countAt, type RangeView, recordsOf } from "./ndjson.ts";
 import { decodePageCursor, encodePageCursor } from "./page_cursor.ts";
 import { startText } from "../json/chunked_text.ts";
@@ -155,7 +155,7 @@ export const limit = integer(1, LIMITS.listItemsMax).optional().meta({
 export const range = operation("range", {
   fields: { ...LISTED, limit },
   failures: ["invalid_cursor", "compacted", "future_revision"],
-  call: (request, { scheduler }) => {
+  call: (request, { service: { host: { scheduler } } }) => {
     const listed = parseList(request, LIMITS.listItemsDefault);
     return readCall(request, toRead(listed.range), (reader) => pageOf(reader, listed, scheduler));
   },
@@ -164,7 +164,7 @@ export const range = operation("range", {
 /** Reads a range of any size, for responses that are streamed. */
 export const wholeRange = operation("range", {
   fields: { ...LISTED, limit: integer(1).optional() },
-  call: (request, host) => range.call(request, host),
+  call: (request, services) => range.call(request, services),
 });
 
 /** Creates a read of a range of any size. */

@@ -6,7 +6,7 @@ import { type Accepted, unexpected } from "../service/calls/service_call.ts";
 import { CALL, callOf, integer, timeout } from "./fields.ts";
 import { idempotencyKey, requestKeyOf, writeResponse } from "./idempotency_key.ts";
 import { operation } from "./operation.ts";
-import { TIMEOUT_MS_DEFAULT } from "../service/kv_service.ts";
+import { TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 
 /** Compacts the history before a revision. */
 export const compact = operation("compact", {

@@ -2,7 +2,7 @@
 
 import { ApiError, CompactedFailure } from "@raftkv/core/api";
 import { keyAfter, type KeyRange } from "@raftkv/core/kv";
-import { type KvService, TIMEOUT_MS_DEFAULT } from "../service/kv_service.ts";
+import { type StoreService, TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 import type { Watch } from "./watch_message.ts";
 import { choice, duration, flag, integer, key, timeout } from "./fields.ts";
 import type { ServiceCall } from "../service/calls/service_call.ts";
@@ -43,7 +43,7 @@ export type WatchRequest = ReturnType<typeof watch.parse>;
  *
  * @throws {ApiError} `invalid_argument`
  */
-export function watchCall(service: KvService, request: WatchRequest): ServiceCall<Watch> {
+export function watchCall(service: StoreService, request: WatchRequest): ServiceCall<Watch> {
   const { revision, prevKv = false, only, bookmark: bookmarkMs = BOOKMARK_MS } = request;
   const kinds = only === undefined ? ["put", "delete"] as const : [only];
   const range = watchedRange(request);

@@ -6,7 +6,7 @@ import { Buffer } from "node:buffer";
 import { ApiError, LIMITS } from "@raftkv/core";
 import { apiErrorOf, failureBody, ReplayedFailure } from "../service/calls/error_response.ts";
 import { fieldsOf, type JsonFields } from "../json/json_input.ts";
-import type { KvService } from "../service/kv_service.ts";
+import type { Services } from "../service/services.ts";
 import { type ResponseInfo, servedField } from "../service/response_info.ts";
 import { finishSteps, runSteps } from "../steps.ts";
 import {
@@ -30,8 +30,7 @@ import { PendingRequest } from "./pending_request.ts";
 import { cancel, watch, watchCall } from "../operations/watch.ts";
 
 /** The node, and the bounds of a connection. */
-export interface ConnectionOptions {
-  readonly service: KvService;
+export interface ConnectionOptions extends Services {
   /** The client, as its handshake names it. */
   readonly caller: Caller;
   readonly limits: WebSocketLimits;
@@ -203,7 +202,7 @@ export class Connection {
     const reject = (thrown: unknown) => request.reject(thrown);
     const resolve = () => {
       try {
-        const call = operation.parseCall(fields, service.host);
+        const call = operation.parseCall(fields, this.#options);
         start(service, call.kind === "read" ? this.#unlessUnread(call) : call, request);
       } catch (thrown) {
         reject(thrown);

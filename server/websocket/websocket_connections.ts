@@ -1,6 +1,6 @@
 // All WebSocket connections of a node. docs/websocket.md describes the protocol.
 
-import type { KvService } from "../service/kv_service.ts";
+import type { Services, StoreService } from "../service/services.ts";
 import { type ClientSocket, SUBPROTOCOL } from "../listener/client_socket.ts";
 import { Connection } from "./connection.ts";
 import { WEBSOCKET_LIMITS, type WebSocketLimits } from "./limits.ts";
@@ -18,7 +18,8 @@ export interface WebSocketConnectionsOptions {
 
 /** The connections of a node. */
 export class WebSocketConnections {
-  readonly #service: KvService;
+  readonly #services: Services;
+  readonly #service: StoreService;
   readonly #options: WebSocketConnectionsOptions;
   readonly #limits: WebSocketLimits;
   readonly #allUnreadBytesMax: number;
@@ -29,7 +30,8 @@ export class WebSocketConnections {
   #membersIndex = 0;
   #checkedMs = 0;
 
-  constructor(service: KvService, options: WebSocketConnectionsOptions) {
+  constructor({ service, admin, reports }: Services, options: WebSocketConnectionsOptions) {
+    this.#services = { service, admin, reports };
     this.#service = service;
     this.#options = options;
     this.#limits = options.limits ?? WEBSOCKET_LIMITS;
@@ -57,7 +59,7 @@ export class WebSocketConnections {
   accept(socket: ClientSocket, caller: Caller = ANONYMOUS): void {
     if (this.#connections.size === 0) this.#maybeNoteChange();
     const connection: Connection = new Connection(socket, this.#hello(), {
-      service: this.#service,
+      ...this.#services,
       caller,
       limits: this.#limits,
       refusedAboveBytes: Math.min(this.#limits.unreadBytesMax / 4, this.#allUnreadBytesMax),

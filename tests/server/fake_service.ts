@@ -22,36 +22,49 @@ import {
 import type { MemberStatus } from "@raftkv/core/replica";
 import { RevisionFeed } from "../../server/service/watches/revision_feed.ts";
 import type {
+  AdminService,
   Callbacks,
   CallOptions,
   ChangeRequest,
-  KvService,
   Membership,
   ReadConsistency,
+  Services,
+  StoreService,
   StoreView,
   TimeLimit,
-} from "../../server/service/kv_service.ts";
+} from "../../server/service/services.ts";
 import type { ResponseInfo } from "../../server/service/response_info.ts";
 import { Credentials } from "../../server/auth/credentials.ts";
 import { Guard } from "../../server/auth/guard.ts";
 import { Monitor } from "../../server/monitor/monitor.ts";
-import { ByteBudget } from "../../server/flow/byte_budget.ts";
+import { ByteBudget, type Pin, viewPin } from "../../server/flow/mod.ts";
+import { NodeReports } from "../../server/service/reports/node_reports.ts";
 import { systemHost } from "../../server/host/system_host.ts";
 import { BUDGET_BYTES_MAX } from "../../server/config/memory_limits.ts";
 
-export class FakeService implements KvService {
+/** Stands in for the store and its administration. The reports about it are the real ones. */
+export class FakeService implements Services, StoreService, AdminService {
+  readonly service: FakeService = this;
+  readonly admin: AdminService = this;
   host = systemHost;
   readonly nodeId = "n1";
   readonly clusterId = "test-cluster";
   isStopping = false;
   isRemoved = false;
   isStateLost = false;
-  isShortOfRoom = false;
   readonly clusterVersion = 1;
   readonly stateBytes = 0;
   readonly memory = { usedBytes: 0, historyBytes: 0, quotaBytes: 2 ** 30, level: "ok" } as const;
-  readonly contents = { isCompared: false, agreement: null, difference: null };
-  readonly reports = new Map();
+  readonly replica = {
+    isShortOfRoom: false,
+    contents: { isCompared: false, agreement: null, difference: null },
+    reports: new Map(),
+  };
+  readonly reports: NodeReports = new NodeReports({
+    service: this,
+    replica: this.replica,
+    backups: null,
+  });
   /** The members in force. */
   configuration: Configuration = configurationOf(
     ["n1", "n2", "n3"].map((id) => ({ id: id as NodeId, url: `http://${id}.test:8001` })),
@@ -186,6 +199,10 @@ export class FakeService implements KvService {
     return { index: 12, isCommitted: true, configuration: this.configuration };
   }
 
+  pinView(): Pin {
+    return viewPin(this);
+  }
+
   lacksMemory(): boolean {
     return false;
   }
@@ -211,7 +228,7 @@ export class FakeService implements KvService {
     return { leaderId: this.newLeader as NodeId, term: 8 as Term };
   }
 
-  async clusterStatus({ timeoutMs }: TimeLimit): Promise<readonly MemberStatus[]> {
+  async memberStatuses({ timeoutMs }: TimeLimit): Promise<readonly MemberStatus[]> {
     await Promise.resolve();
     if (timeoutMs > 1_000) throw new ApiError("timeout");
     return this.members().map((member) => ({

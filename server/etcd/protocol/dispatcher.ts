@@ -5,7 +5,7 @@ import type { Caller } from "@raftkv/core/kv";
 import { bearerIn, requestIdOf } from "../../auth/tokens.ts";
 import type { Client } from "../../listener/message.ts";
 import { apiErrorOf } from "../../service/calls/error_response.ts";
-import type { KvService } from "../../service/kv_service.ts";
+import type { StoreService } from "../../service/services.ts";
 import type { Message } from "./message_type.ts";
 import { type MethodName, METHODS, unimplementedMessage } from "./methods.ts";
 import type { Call, EtcdService } from "./service.ts";
@@ -14,7 +14,7 @@ import type { Clock, Timer } from "../../host/host.ts";
 
 /** The node behind a dispatcher. */
 export interface DispatcherOptions {
-  readonly service: KvService;
+  readonly service: StoreService;
   /** The methods. An absent one is unimplemented. */
   readonly methods: Partial<EtcdService>;
   /** After three of these without a leader, the calls end that require one. */
@@ -37,7 +37,7 @@ export type Implementation = (
 
 /** The calls of one node. */
 export class Dispatcher {
-  readonly service: KvService;
+  readonly service: StoreService;
   readonly #options: DispatcherOptions;
   /** The calls whose signals are in use. */
   readonly #signaled = new Set<OpenCall>();

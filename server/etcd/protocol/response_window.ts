@@ -1,7 +1,7 @@
 // The window and the pin of a large response of etcd's API, over gRPC and the gateway.
 
-import { viewPin, WINDOW_BYTES, type WindowRequest } from "../../flow/mod.ts";
-import type { ClusterService } from "../../service/kv_service.ts";
+import { WINDOW_BYTES, type WindowRequest } from "../../flow/mod.ts";
+import type { ServingNode } from "../../service/services.ts";
 import { type Message, type MessageType, sizeOf } from "./message_type.ts";
 import { PagedList } from "./paged_list.ts";
 import type { Call } from "./service.ts";
@@ -10,7 +10,7 @@ import type { Call } from "./service.ts";
 export function windowOf(
   type: MessageType,
   response: Message,
-  { service, call }: { readonly service: ClusterService; readonly call: Call },
+  { service, call }: { readonly service: ServingNode; readonly call: Call },
 ): Pick<WindowRequest, "sizeBytes" | "pin" | "overdraws"> {
   const objectBytes = OBJECT_BYTES * objectCountOf(type, response);
   if (call.hasProposed === true) {
@@ -22,7 +22,7 @@ export function windowOf(
   const isShort = objectBytes < WINDOW_BYTES / 2 &&
     sizeOf(type, response, { sizeBytesMax: WINDOW_BYTES }) < WINDOW_BYTES;
   const sizeBytes = objectBytes + (isShort ? WINDOW_BYTES / 2 : WINDOW_BYTES);
-  return { sizeBytes, pin: viewPin(service) };
+  return { sizeBytes, pin: service.pinView() };
 }
 
 /**

@@ -16,11 +16,11 @@ import { ReplayedFailure } from "./error_response.ts";
 import {
   type Callbacks,
   type CallOptions,
-  type ClusterService,
-  type KvService,
   type ReadConsistency,
+  type ServingNode,
+  type StoreService,
   TIMEOUT_MS_DEFAULT,
-} from "../kv_service.ts";
+} from "../services.ts";
 import type { ResponseInfo } from "../response_info.ts";
 import type { ChunkedText } from "../../json/chunked_text.ts";
 import type { Action } from "../../auth/audit_log.ts";
@@ -51,8 +51,8 @@ export type ServiceCall<Result = ServiceResponse> =
 
 /** A call that a node with any state machine serves. */
 export type ClusterCall<Result = ServiceResponse> =
-  | ReadCall<Result, ClusterService, unknown>
-  | NodeCall<Result, ClusterService>;
+  | ReadCall<Result, ServingNode, unknown>
+  | NodeCall<Result, ServingNode>;
 
 /** Appends a command to the log. */
 export interface ProposeCall<Result = ServiceResponse> extends CallOptions {
@@ -72,7 +72,7 @@ export interface ProposeCall<Result = ServiceResponse> extends CallOptions {
 }
 
 /** Reads the store. */
-export interface ReadCall<Result = ServiceResponse, Service = KvService, Reader = KvReader>
+export interface ReadCall<Result = ServiceResponse, Service = StoreService, Reader = KvReader>
   extends CallOptions {
   readonly kind: "read";
   /** The permissions that the caller needs. */
@@ -86,7 +86,7 @@ export interface ReadCall<Result = ServiceResponse, Service = KvService, Reader 
 }
 
 /** Asks the node about itself or its cluster. */
-export interface NodeCall<Result = ServiceResponse, Service = KvService> {
+export interface NodeCall<Result = ServiceResponse, Service = StoreService> {
   readonly kind: "node";
   /** The permission that the caller needs. */
   readonly needs: Permission;
@@ -99,7 +99,7 @@ export interface NodeCall<Result = ServiceResponse, Service = KvService> {
 }
 
 /** The node of a call, and its caller. */
-export interface CallContext<Service = KvService> {
+export interface CallContext<Service = StoreService> {
   readonly service: Service;
   readonly caller: Caller;
 }
@@ -112,7 +112,7 @@ export interface PendingCall<Result> extends Callbacks<Result> {
 }
 
 /** The parts of a node that check a token. */
-type TokenChecker = Pick<ClusterService, "guard" | "readThen">;
+type TokenChecker = Pick<ServingNode, "guard" | "readThen">;
 
 /** The result of a command that was not refused. */
 export type Accepted = Exclude<CommandResult, Refused>;
@@ -122,7 +122,7 @@ export type Accepted = Exclude<CommandResult, Refused>;
  * messages. Every call of every interface passes here once.
  */
 export function start<Result>(
-  service: KvService,
+  service: StoreService,
   call: ServiceCall<Result>,
   pending: PendingCall<Result>,
 ): void {
@@ -210,7 +210,7 @@ export function needsOf(call: ServiceCall<unknown>): readonly Permission[] {
 
 /** Executes a call. The store checks a command again where it applies it, and this a read where it reads. */
 function run<Result>(
-  service: KvService,
+  service: StoreService,
   call: ServiceCall<Result>,
   pending: PendingCall<Result>,
 ): void {
@@ -243,7 +243,7 @@ function run<Result>(
 
 /** Ends a call whose precheck throws or has a response. Returns whether it did. */
 function maybeEndEarly<Result>(
-  service: KvService,
+  service: StoreService,
   precheck: (context: CallContext) => Result | null,
   pending: PendingCall<Result>,
 ): boolean {
@@ -275,24 +275,24 @@ function audit({ service: { guard, auditLog }, caller }: CallContext, action: Ac
  * @throws {ApiError} if it is refused or times out
  */
 export function execute<Result>(
-  service: KvService,
+  service: StoreService,
   call: ServiceCall<Result>,
   caller: Caller,
 ): Promise<Executed<Result>>;
 /** Executes a call that needs no store. */
 export function execute<Result>(
-  service: ClusterService,
+  service: ServingNode,
   call: ClusterCall<Result>,
   caller: Caller,
 ): Promise<Executed<Result>>;
 export function execute<Result>(
-  service: ClusterService,
+  service: ServingNode,
   call: ServiceCall<Result>,
   caller: Caller,
 ): Promise<Executed<Result>> {
   return new Promise((resolve, reject) =>
     // The overloads give a call that uses the store only to a service that has one.
-    start(service as KvService, call, {
+    start(service as StoreService, call, {
       caller,
       resolve: (result, served = {}) => resolve({ result, served }),
       reject,
@@ -307,7 +307,7 @@ export function execute<Result>(
  * @throws {ApiError} if it is refused or times out
  */
 export function repeatRead<Result>(
-  service: KvService,
+  service: StoreService,
   call: ReadCall<Result>,
   caller: Caller,
 ): Promise<Executed<Result>> {

@@ -2,26 +2,19 @@
 // status of any node has those of all.
 
 import type { HostJson } from "@raftkv/core/api";
-import type { NodeId } from "@raftkv/core/raft";
 import type { ContentStatus } from "@raftkv/core/replica";
-import type { NodeGauges } from "../../monitor/monitor.ts";
-import type { ClusterService } from "../kv_service.ts";
-
-type HostSource = Pick<
-  ClusterService,
-  "guard" | "host" | "isShortOfRoom" | "monitor" | "stateBytes" | "unsavedState" | "contents"
->;
+import type { NodeGauges, ReportSources } from "./sources.ts";
 
 /** Returns the status of the node's machine, without waiting for its disk; null without gauges. */
-export function hostStatusOf(
-  { host, monitor, guard, isShortOfRoom, stateBytes, unsavedState, contents }: HostSource,
-): HostJson | null {
-  const node = monitor.node?.();
+export function hostStatusOf(sources: ReportSources): HostJson | null {
+  const { service, replica: { isShortOfRoom, contents }, quota } = sources;
+  const { host, monitor, guard, stateBytes, unsavedState } = service;
+  const node = sources.node?.();
   if (node === undefined) return null;
   const { certificate, unusable, faults, isReachable, requiresTls } = node;
   const disk = monitor.disk.read(node.dataDirectory);
   const boundBytes = diskBoundBytesOf(node, stateBytes);
-  const backups = monitor.backupDirectory?.() ?? null;
+  const backups = sources.backups?.directory ?? null;
   const syncMs = monitor.sampler.medianSyncMs;
   const { residentBytes, heapUsedBytes: heapBytes } = host.resources.usage();
   const { memoryBytes: residentBytesMax, heapBytes: heapBytesMax } = monitor.memoryLimits;
@@ -43,7 +36,7 @@ export function hostStatusOf(
     ...disk === null ? {} : { disk: { ...disk, boundBytes } },
     ...syncMs === null ? {} : { syncMs },
     ...unsavedState === undefined ? {} : { unsavedState },
-    ...monitor.quota?.isRaised ? { fittingQuotaBytes: monitor.quota.fittingBytes } : {},
+    ...quota?.isRaised ? { fittingQuotaBytes: quota.fittingBytes } : {},
     ...differenceIn(contents),
   };
 }
@@ -53,15 +46,6 @@ function differenceIn({ difference, agreement }: ContentStatus): Pick<HostJson, 
   const sides = difference.sides.map((members) => ({ members }));
   const agreed = agreement && { agreedRevision: agreement.revision };
   return { difference: { sides, hasMajority: difference.hasMajority, ...agreed } };
-}
-
-/** Returns the last status of a member's machine; null if it has reported none. */
-export function hostStatusOfMember(
-  service: HostSource & Pick<ClusterService, "nodeId" | "reports">,
-  id: NodeId,
-): HostJson | null {
-  if (id === service.nodeId) return hostStatusOf(service);
-  return JSON.parse(service.reports.get(id)?.host ?? "null");
 }
 
 /** Returns the space that log and snapshots may need: the rule of docs/sizing.md, Disk. */

@@ -6,32 +6,36 @@
 
 import { sizeBytesOf } from "../../monitor/disk_gauge.ts";
 import { diskBoundBytesOf } from "./host_status.ts";
-import { clusterBackups } from "./cluster_backups.ts";
-import type { ClusterService } from "../kv_service.ts";
-import type { Monitor, NodeGauges, StoreGauges } from "../../monitor/monitor.ts";
+import {
+  clusterBackups,
+  type NodeGauges,
+  type ReportSources,
+  type StoreGauges,
+} from "./sources.ts";
+import type { Monitor } from "../../monitor/monitor.ts";
 import { metric, type Series } from "../../monitor/prometheus.ts";
 import type { Host } from "../../host/host.ts";
 
 /** Returns all metrics. */
-export async function metricsText(service: ClusterService): Promise<string> {
-  const { host, monitor } = service;
-  const node = monitor.node?.();
-  const store = monitor.store?.();
-  const peers = await peerMetrics(service);
+export async function metricsText(sources: ReportSources): Promise<string> {
+  const { host, monitor, stateBytes } = sources.service;
+  const node = sources.node?.();
+  const store = sources.store?.();
+  const peers = await peerMetrics(sources);
   // One response of the peers ends all scrapes that wait, and each writes thousands of lines.
   await host.scheduler.pause();
   return [
-    ...consensusMetrics(service),
+    ...consensusMetrics(sources),
     ...peers,
     ...requestMetrics(monitor),
-    ...backupMetrics(service),
-    ...store === undefined ? machineMetrics(service) : storeMetrics(service, store),
-    ...node === undefined ? [] : await nodeMetrics(host, node, service.stateBytes),
+    ...backupMetrics(sources),
+    ...store === undefined ? machineMetrics(sources) : storeMetrics(sources, store),
+    ...node === undefined ? [] : await nodeMetrics(host, node, stateBytes),
     ...processMetrics(host, monitor),
   ].join("");
 }
 
-function consensusMetrics(service: ClusterService): readonly string[] {
+function consensusMetrics({ service, replica }: ReportSources): readonly string[] {
   const { monitor, nodeId: node, clusterId: cluster } = service;
   const { role, leaderId, term, commitIndex, appliedIndex } = service.status();
   return [
@@ -58,17 +62,17 @@ function consensusMetrics(service: ClusterService): readonly string[] {
     metric(
       "raftkv_server_contents_differ",
       "Whether the contents of members differ.",
-      service.contents.difference !== null,
+      replica.contents.difference !== null,
     ),
-    metric("raftkv_disk_full", "Whether the disk is nearly full.", service.isShortOfRoom),
+    metric("raftkv_disk_full", "Whether the disk is nearly full.", replica.isShortOfRoom),
     metric("raftkv_auth_enabled", "Whether requests need a token.", service.guard.isEnforced),
   ];
 }
 
-async function peerMetrics(service: ClusterService): Promise<readonly string[]> {
+async function peerMetrics({ service, replica }: ReportSources): Promise<readonly string[]> {
   const { commitIndex } = service.status();
   // A node that is overloaded or stopping cannot ask, and its other metrics matter most then.
-  const members = await service.clusterStatus({ timeoutMs: 500 }).catch(() => []);
+  const members = await service.memberStatuses({ timeoutMs: 500 }).catch(() => []);
   const peers = members.filter(({ member }) => member.id !== service.nodeId);
   const up = peers.map((
     { member, status },
@@ -76,7 +80,7 @@ async function peerMetrics(service: ClusterService): Promise<readonly string[]> 
   const lags = peers.flatMap(({ member, status }): Series[] =>
     status === null ? [] : [[{ peer: member.id }, Math.max(0, commitIndex - status.appliedIndex)]]
   );
-  const skews = [...service.reports].filter(([peer]) => peer !== service.nodeId)
+  const skews = [...replica.reports].filter(([peer]) => peer !== service.nodeId)
     .map(([peer, { skewMs }]): Series => [{ peer }, skewMs / 1_000]);
   return [
     metric("raftkv_network_peer_clock_skew_seconds", "How far the peer's clock is ahead.", skews),
@@ -100,10 +104,10 @@ function requestMetrics({ routes }: Monitor): readonly string[] {
   ];
 }
 
-function backupMetrics(service: ClusterService): readonly string[] {
-  const { intervalMs = 0, last = null, failures = [] } = clusterBackups(service) ?? {};
+function backupMetrics(sources: ReportSources): readonly string[] {
+  const { intervalMs = 0, last = null, failures = [] } = clusterBackups(sources) ?? {};
   const age: readonly Series[] = last === null ? [] : [[{}, last.ageMs / 1_000]];
-  const isFailing = failures.some(({ nodeId }) => nodeId === service.nodeId);
+  const isFailing = failures.some(({ nodeId }) => nodeId === sources.service.nodeId);
   return [
     metric("raftkv_backup_age_seconds", "The age of the cluster's newest backup.", age),
     metric("raftkv_backup_interval_seconds", "The time between backups.", intervalMs / 1_000),
@@ -111,7 +115,8 @@ function backupMetrics(service: ClusterService): readonly string[] {
   ];
 }
 
-function machineMetrics({ machineVersion, stateBytes }: ClusterService): readonly string[] {
+function machineMetrics({ service }: ReportSources): readonly string[] {
+  const { machineVersion, stateBytes } = service;
   return machineVersion === undefined ? [] : [
     metric("raftkv_machine_version", "The version of the state machine.", machineVersion),
     metric("raftkv_machine_state_bytes", "The size of the state when last encoded.", stateBytes),
@@ -119,7 +124,7 @@ function machineMetrics({ machineVersion, stateBytes }: ClusterService): readonl
 }
 
 function storeMetrics(
-  { monitor, stateBytes }: ClusterService,
+  { service: { monitor, stateBytes } }: ReportSources,
   store: StoreGauges,
 ): readonly string[] {
   const { quota } = store;

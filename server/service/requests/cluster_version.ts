@@ -6,7 +6,7 @@ import type { NodeId } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import { VERSION_EXTENDED, VERSION_REPORTS } from "@raftkv/transport";
 import type { Host } from "../../host/host.ts";
-import type { Callbacks, TimeLimit } from "../kv_service.ts";
+import type { Callbacks, TimeLimit } from "../services.ts";
 
 /** The parts of a node that know versions. */
 export interface ClusterVersionOptions {

@@ -4,7 +4,7 @@
 import { ApiError } from "@raftkv/core/api";
 import type { KvReader } from "@raftkv/core/kv";
 import type { ReadMode, ReadTimings } from "@raftkv/core/replica";
-import type { Callbacks, CallOptions, ReadConsistency, TimeLimit } from "../kv_service.ts";
+import type { Callbacks, CallOptions, ReadConsistency, TimeLimit } from "../services.ts";
 import { stateLostFailure } from "./refusals.ts";
 import { readSpans, type ResponseInfo } from "../response_info.ts";
 import type { RevisionFeed } from "../watches/revision_feed.ts";

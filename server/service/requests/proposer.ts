@@ -14,7 +14,7 @@ import type { Guard } from "../../auth/guard.ts";
 import type { Host } from "../../host/host.ts";
 import type { Monitor } from "../../monitor/monitor.ts";
 import type { ClusterVersion } from "./cluster_version.ts";
-import type { Callbacks, CallOptions } from "../kv_service.ts";
+import type { Callbacks, CallOptions } from "../services.ts";
 import type { ReplicaRequest, ReplicaRequests } from "./replica_requests.ts";
 import { writeSpans } from "../response_info.ts";
 import { PROPOSED_COST_MAX, type QueuedWrite, type WriteQueue } from "../../flow/mod.ts";

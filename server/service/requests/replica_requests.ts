@@ -10,7 +10,7 @@ import type {
   RequestId,
 } from "@raftkv/core/replica";
 import type { Clock } from "../../host/host.ts";
-import type { Callbacks, TimeLimit } from "../kv_service.ts";
+import type { Callbacks, TimeLimit } from "../services.ts";
 
 /** Any reply but a failure. */
 export type Success<Result> = Exclude<Reply<Result>, { kind: "failed" }>;

@@ -28,7 +28,7 @@ export const FLIPPED_BIT: Procedure = {
     if (victim.run!.node!.service.clusterVersion < STATE_VERSIONS.contentHashes) return;
     // The pause after a round grows with its work. A round at full speed restores the shortest one.
     if (site.begun.has("slow-cpu")) {
-      await victim.run!.node!.service.compareContents({ timeoutMs: FINDING_MS_MAX });
+      await victim.run!.node!.api.admin.compareContents({ timeoutMs: FINDING_MS_MAX });
     }
     const others = dice.shuffled(site.members).filter((member) => member !== victim);
     if (site.plan.hasBackups) await site.world.sleep(ROTATION_MS);

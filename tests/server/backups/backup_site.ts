@@ -11,7 +11,7 @@ import { usedBytesOf } from "@raftkv/core/internal";
 import { ScheduledBackups } from "../../../server/backups/schedule.ts";
 import type { Disk } from "../../../server/host/host.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
-import type { StoreView } from "../../../server/service/kv_service.ts";
+import type { StoreView } from "../../../server/service/services.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { Log } from "../../core/kv/apply.ts";
 import { ManualClock } from "../../support/host.ts";
@@ -82,7 +82,8 @@ export class BackupSite extends TemporaryDirectory {
       directory,
       intervalMs: HOUR_MS,
       keep: 3,
-      service: { nodeId, clusterId, members: () => MEMBERS, capture: () => store.capture() },
+      service: { nodeId, clusterId, members: () => MEMBERS },
+      admin: store,
       machine: store.machine,
       contents: this.contents,
       sizeBytesMax: () => usedBytesOf(store.machine.memory),

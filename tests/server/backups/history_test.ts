@@ -6,7 +6,7 @@ import type { TermStart } from "@raftkv/core/raft";
 import { listScheduled } from "@raftkv/server/backup-files";
 import { cpSync } from "node:fs";
 import type { ScheduledBackups } from "../../../server/backups/schedule.ts";
-import type { StoreView } from "../../../server/service/kv_service.ts";
+import type { StoreView } from "../../../server/service/services.ts";
 import { position } from "../../support/harness/raft_messages.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";

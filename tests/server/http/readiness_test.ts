@@ -1,8 +1,9 @@
 // The reasons of `/readyz` while the members change.
 
 import { assertEquals } from "@std/assert";
-import type { Configuration, LogIndex, NodeId } from "@raftkv/core/raft";
+import type { Configuration, NodeId } from "@raftkv/core/raft";
 import { whyNotReady } from "../../../server/http/probes.ts";
+import { FakeService } from "../fake_service.ts";
 
 const [N1, N2, N3, NEW] = ["n1", "n2", "n3", "new"] as [NodeId, NodeId, NodeId, NodeId];
 const OLD = [N1, N2, N3];
@@ -11,18 +12,7 @@ const OLD = [N1, N2, N3];
 function reasonOf(nodeId: NodeId, roles: Partial<Configuration>): Promise<string | undefined> {
   const none = { members: [], votersOutgoing: [], learners: [], candidates: [] };
   const configuration = { ...none, voters: OLD, ...roles };
-  const node = {
-    nodeId,
-    clusterId: "c1",
-    storeId: null,
-    isRemoved: false,
-    isStopping: false,
-    isStateLost: false,
-    isShortOfRoom: false,
-    status: () => ({ role: "follower", leaderId: N1 } as const),
-    membership: () => ({ index: 1 as LogIndex, isCommitted: true, configuration }),
-  };
-  return whyNotReady({ ...node, readThen: (_, __, { resolve }) => resolve(null) });
+  return whyNotReady(Object.assign(new FakeService(), { nodeId, configuration }));
 }
 
 Deno.test("a member that replaces a voter is ready only once that voter no longer counts", async () => {

@@ -104,7 +104,7 @@ Deno.test("a client that lacks TLS or a certificate learns what it needs", async
 });
 
 Deno.test("an object is the id of no lease", async () => {
-  const parsed = Promise.try(() => leaseRevoke.parseCall({ lease: { toString: 1 } }, systemHost));
+  const parsed = Promise.try(() => leaseRevoke.parse({ lease: { toString: 1 } }));
   assertEquals(await outcomeOf(parsed), "lease_not_found");
 });
 

@@ -8,8 +8,8 @@ import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts
 Deno.test("a node that can ask neither peers nor disk serves its other metrics", async () => {
   using directory = new TemporaryDirectory();
   const service = new FakeService();
-  service.clusterStatus = () => Promise.reject(new ApiError("overloaded"));
-  service.monitor.node = () => ({
+  service.memberStatuses = () => Promise.reject(new ApiError("overloaded"));
+  const node = () => ({
     connections: 1,
     connectionsMax: 2,
     pendingRequests: 3,
@@ -22,7 +22,7 @@ Deno.test("a node that can ask neither peers nor disk serves its other metrics",
     isReachable: false,
     requiresTls: true,
   });
-  const text = await metricsText(service);
+  const text = await metricsText({ ...service.reports.sources, node });
   assertStringIncludes(text, "\nraftkv_server_proposals_pending 3\n");
   assertStringIncludes(text, "\nraftkv_tls_certificate_expiry_timestamp_seconds 5\n");
   assertNotMatch(text, /^raftkv_(disk_used_bytes|network_active_peers)/m);

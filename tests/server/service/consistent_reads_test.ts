@@ -5,11 +5,7 @@ import type { ReadProof } from "@raftkv/core/raft";
 import type { ReadMode, ReadTimings } from "@raftkv/core/replica";
 import { RevisionFeed } from "../../../server/service/watches/revision_feed.ts";
 import { ConsistentReads } from "../../../server/service/requests/consistent_reads.ts";
-import type {
-  Callbacks,
-  CallOptions,
-  ReadConsistency,
-} from "../../../server/service/kv_service.ts";
+import type { Callbacks, CallOptions, ReadConsistency } from "../../../server/service/services.ts";
 import type { ResponseInfo } from "../../../server/service/response_info.ts";
 import { Log, put } from "../../core/kv/apply.ts";
 import { systemHost } from "../../../server/host/system_host.ts";

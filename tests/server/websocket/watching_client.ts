@@ -6,7 +6,7 @@ import { systemHost } from "../../../server/host/system_host.ts";
 import type { ReadCall } from "../../../server/service/calls/service_call.ts";
 import { watch, watchCall } from "../../../server/operations/watch.ts";
 import type { Watch } from "../../../server/operations/watch_message.ts";
-import type { KvService } from "../../../server/service/kv_service.ts";
+import type { StoreService } from "../../../server/service/services.ts";
 import { ConnectionWatches, type WatchSink } from "../../../server/websocket/connection_watches.ts";
 
 interface Message {
@@ -22,10 +22,10 @@ export class WatchingClient implements WatchSink, Disposable {
   readonly watches: ConnectionWatches;
   readonly messages: Message[] = [];
   isCongested = false;
-  readonly #service: KvService;
+  readonly #service: StoreService;
   #onDrained = () => {};
 
-  constructor(service: KvService) {
+  constructor(service: StoreService) {
     this.#service = service;
     this.watches = new ConnectionWatches(service, ANONYMOUS, this);
     void this.watches.run();

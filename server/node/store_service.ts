@@ -1,7 +1,6 @@
 // The service of a node that replicates the key-value store: its writes, reads and revisions.
 
-import { ApiError, invariant } from "@raftkv/core";
-import { lacksMemory, VERSIONS } from "@raftkv/core/internal";
+import { lacksMemory } from "@raftkv/core/internal";
 import {
   type Command,
   type CommandResult,
@@ -9,15 +8,9 @@ import {
   type KvStateMachine,
   memoryJsonOf,
 } from "@raftkv/core/kv";
-import type { NodeId, SnapshotMeta } from "@raftkv/core/raft";
+import type { NodeId } from "@raftkv/core/raft";
 import { ConsistentReads } from "../service/requests/consistent_reads.ts";
-import type {
-  Callbacks,
-  CallOptions,
-  KvService,
-  ReadConsistency,
-  TimeLimit,
-} from "../service/kv_service.ts";
+import type { Callbacks, CallOptions, ReadConsistency, StoreService } from "../service/services.ts";
 import { NodeService, type NodeServiceOptions } from "./node_service.ts";
 import { Proposer } from "../service/requests/proposer.ts";
 import { RevisionFeed } from "../service/watches/revision_feed.ts";
@@ -25,27 +18,27 @@ import { ClusterVersion } from "../service/requests/cluster_version.ts";
 import { AuditLog } from "../auth/audit_log.ts";
 import { Guard } from "../auth/guard.ts";
 import { majorityDateMs } from "../auth/majority_date.ts";
-import type { MemoryJson, TypeOf } from "@raftkv/core/api";
-import { Semaphore, WriteQueue } from "../flow/mod.ts";
+import type { MemoryJson } from "@raftkv/core/api";
+import { type Pin, Semaphore, viewPin, WriteQueue } from "../flow/mod.ts";
 
 /** Dependencies of the service of a store. */
-export interface KvNodeServiceOptions extends NodeServiceOptions<CommandResult> {
+export interface ReplicatedStoreOptions extends NodeServiceOptions<CommandResult> {
   /** The state machine that the replica applies entries to. */
   readonly machine: KvStateMachine;
 }
 
 /** Serves the key-value store through one replica. */
-export class KvNodeService extends NodeService<CommandResult> implements KvService {
+export class ReplicatedStore extends NodeService<CommandResult> implements StoreService {
   readonly events: RevisionFeed;
   readonly guard: Guard;
   readonly auditLog: AuditLog | null;
   readonly version: ClusterVersion;
   readonly writeQueue: WriteQueue;
-  readonly #options: KvNodeServiceOptions;
+  readonly #options: ReplicatedStoreOptions;
   readonly #reads: ConsistentReads;
   readonly #proposer: Proposer;
 
-  constructor(options: KvNodeServiceOptions) {
+  constructor(options: ReplicatedStoreOptions) {
     super(options);
     const { host, config, machine, replica, monitor, onInternalError: onError } = options;
     const { requests } = this;
@@ -99,12 +92,10 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     return this.#options.machine.sizeBytes;
   }
 
-  get freedBytes(): number {
-    return this.#options.machine.freedBytes;
-  }
-
-  trackRecords(): () => number {
-    return this.#options.machine.trackRecords();
+  override pinView(): Pin {
+    const { machine } = this.#options;
+    const { sizeBytes: stateBytes, freedBytes } = machine;
+    return viewPin({ stateBytes, freedBytes, trackRecords: () => machine.trackRecords() });
   }
 
   get storeId(): string | null {
@@ -122,42 +113,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   ): void {
     this.#reads.readThen(consistency, options, callbacks);
   }
-
-  async compareContents(limit: TimeLimit): Promise<TypeOf<"ContentComparison">> {
-    const { state: version } = VERSIONS.contentHashes;
-    if (this.clusterVersion < version) {
-      throw new ApiError("members_outdated", `A comparison needs cluster version ${version}.`);
-    }
-    const reply = await this.requests.replyTo(
-      limit,
-      (requestId, deadlineMs) => ({ kind: "compare_contents", requestId, deadlineMs }),
-    );
-    invariant(reply.kind === "contents_compared", "a comparison ends in its sides");
-    return { index: reply.index, sides: reply.sides.map((members) => ({ members })) };
-  }
-
-  /**
-   * Writes a snapshot of the present state. If the newest one holds that already, the leader first
-   * appends a command without effect: the node keeps two snapshots and the log after the older one, so
-   * only a newer snapshot frees the log that the newest covers.
-   */
-  override async takeSnapshot({ timeoutMs }: TimeLimit): Promise<SnapshotMeta> {
-    const { clock } = this.host;
-    const endMs = clock.nowMs() + timeoutMs;
-    const { snapshotIndex, appliedIndex, leaderId } = this.status();
-    if (snapshotIndex === appliedIndex && leaderId !== null) {
-      await new Promise<CommandResult>((resolve, reject) =>
-        this.proposeThen(NO_EFFECT, { timeoutMs }, { resolve, reject })
-      );
-      // The leader answers for a follower, which may not have applied the command yet.
-      await this.readable({ timeoutMs: endMs - clock.nowMs() });
-    }
-    return await super.takeSnapshot({ timeoutMs: endMs - clock.nowMs() });
-  }
 }
 
 /** The number of large revisions whose messages a node builds for its watches at a time. */
 const LARGE_BUILDS_MAX = 2;
-
-/** Also accepted on a full disk. */
-const NO_EFFECT: Command = { kind: "maintain", compactRevision: 0 };

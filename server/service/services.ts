@@ -1,5 +1,6 @@
-// The service: the node as HTTP, WebSockets, Deno KV and etcd's API see it. ../node/ implements
-// these interfaces, and the folders here have the parts:
+// The services: the node as HTTP, WebSockets, Deno KV and etcd's API see it. There are three, for the
+// store, for administration and for reports, and a handler takes the one that it uses. ../node/ builds
+// them, and the folders here have the parts:
 //
 //   calls/      checks the permissions of a call, runs it, and turns its result into a response
 //   requests/   hands writes and reads to the replica, and waits for its replies
@@ -26,19 +27,21 @@ import type {
   SnapshotMeta,
   Term,
 } from "@raftkv/core/raft";
-import type {
-  ContentStatus,
-  MemberStatus,
-  ReceivedReport,
-  StateSnapshot,
-} from "@raftkv/core/replica";
+import type { StateSnapshot } from "@raftkv/core/replica";
 import type { Caller, Command, CommandResult, KvReader } from "@raftkv/core/kv";
 import type { Consistency, ResponseInfo } from "./response_info.ts";
 import type { AuditLog } from "../auth/audit_log.ts";
 import type { Guard } from "../auth/guard.ts";
 import type { Monitor } from "../monitor/monitor.ts";
-import type { HostJson, MemoryJson, TypeOf } from "@raftkv/core/api";
-import type { ByteBudget, Pipeline } from "../flow/mod.ts";
+import type {
+  ClusterStatusAnswer,
+  HealthAnswer,
+  HostJson,
+  MemberJson,
+  MemoryJson,
+  TypeOf,
+} from "@raftkv/core/api";
+import type { ByteBudget, Pin, Pipeline } from "../flow/mod.ts";
 import type { RevisionFeed } from "./watches/revision_feed.ts";
 import type { Host } from "../host/host.ts";
 
@@ -120,40 +123,24 @@ export interface Membership {
 /** The process that asks to heal at a URL, null if another answers there, or the reason why none does. */
 export type RunAtUrl = { readonly run: string | null } | { readonly reason: string };
 
-/** The calls that a node answers, whatever state machine it replicates. */
-export interface ClusterService {
+/** The services of a node. */
+export interface Services<Service = StoreService> {
+  /** The service of the state machine: the store, unless a program has its own. */
+  readonly service: Service;
+  readonly admin: AdminService;
+  readonly reports: ReportService;
+}
+
+/** The parts of any node that admit a request, and that the headers of its response name. */
+export interface ServingNode {
   /** The source of its time, randomness and files. */
   readonly host: Host;
   readonly nodeId: string;
   readonly clusterId: string;
-  /** Whether the node has begun to shut down. */
-  readonly isStopping: boolean;
-  /** Whether it does so because the cluster has removed it. */
-  readonly isRemoved: boolean;
-  /** Whether it lost its state to damage and has not received a snapshot yet. */
-  readonly isStateLost: boolean;
-  /** Whether its disk is nearly full. */
-  readonly isShortOfRoom: boolean;
-  /** The memory of its store; absent for a state machine without a quota. */
-  readonly memory?: MemoryJson;
-  /** The approximate size of a snapshot of its state. */
-  readonly stateBytes: number;
-  /** About how much memory its store has freed since the start; absent for any other state machine. */
-  readonly freedBytes?: number;
-  /** Returns a function that measures how much of its store's present records is freed. */
-  trackRecords?(): () => number;
-  /** The version of its state. */
-  readonly clusterVersion: number;
-  /** The version of a program's state machine; absent for any other. */
-  readonly machineVersion?: number | undefined;
-  /** The reason why it cannot save the state of a program's machine; absent if it can. */
-  readonly unsavedState?: HostJson["unsavedState"];
   /** The id of the store; null until a leader has committed one. */
   readonly storeId: string | null;
-  /** The latest reports of this node and its connected peers. */
-  readonly reports: ReadonlyMap<NodeId, ReceivedReport>;
-  /** The results of the comparisons of contents. */
-  readonly contents: ContentStatus;
+  /** Whether the node has begun to shut down. */
+  readonly isStopping: boolean;
   /** Checks the permissions of callers. */
   readonly guard: Guard;
   /** The memory for large requests and responses. */
@@ -166,6 +153,48 @@ export interface ClusterService {
   /** Calls back when a read with this consistency may see the node's state. */
   readThen(consistency: ReadConsistency, options: CallOptions, callbacks: Callbacks<unknown>): void;
 
+  /** Returns the memory that a view of the present state keeps alive while a response sends it. */
+  pinView(): Pin;
+
+  /** Returns the node's view of itself. */
+  status(): NodeStatus;
+
+  /** Returns all members in order of their ids. */
+  members(): readonly Member[];
+
+  /** Returns the members in the node's log. */
+  membership(): Membership;
+}
+
+/** Writes, reads and watches the key-value store. */
+export interface StoreService extends ServingNode {
+  /** The memory of its store. */
+  readonly memory: MemoryJson;
+  /** The version of its state. */
+  readonly clusterVersion: number;
+
+  /**
+   * Proposes a command to the leader and calls back when this node has applied it, or when the time limit
+   * is over. The `outcome` of the error says whether the command may have been applied.
+   */
+  proposeThen(command: Command, options: CallOptions, callbacks: Callbacks<CommandResult>): void;
+
+  /**
+   * Calls back when a read with this consistency may see the node's state. The callback must read at once,
+   * since the reader always shows the latest state.
+   */
+  readThen(
+    consistency: ReadConsistency,
+    options: CallOptions,
+    callbacks: Callbacks<KvReader>,
+  ): void;
+
+  /** The revisions that the node applies, for watches. */
+  readonly events: RevisionFeed;
+}
+
+/** Carries out the orders of operators. */
+export interface AdminService {
   /**
    * Returns the state that a read sees. It does not change while it is read.
    *
@@ -188,18 +217,6 @@ export interface ClusterService {
    */
   compareContents(limit: TimeLimit): Promise<TypeOf<"ContentComparison">>;
 
-  /** Returns the node's view of itself. */
-  status(): NodeStatus;
-
-  /** Returns all members in order of their ids. */
-  members(): readonly Member[];
-
-  /** Returns the members in the node's log. */
-  membership(): Membership;
-
-  /** Whether a member is a learner whose quota is too small for the state. */
-  lacksMemory(member: NodeId): boolean;
-
   /** Asks which process answers at a URL. */
   runAt(url: string, limit: TimeLimit): Promise<RunAtUrl>;
 
@@ -217,36 +234,29 @@ export interface ClusterService {
    * @throws {ApiError} if the leader refuses it, or it takes too long
    */
   transferLeadership(target: NodeId | null, limit: TimeLimit): Promise<NewLeader>;
+}
+
+/** Describes the node and its cluster. */
+export interface ReportService {
+  /** Whether the node lost its state to damage and has not received a snapshot yet. */
+  readonly isStateLost: boolean;
+
+  /** Returns the node's health. With `needsLeader: false`, it is enough that it can serve stale reads. */
+  health(options?: { readonly needsLeader: boolean }): HealthAnswer;
+
+  /** Returns all metrics, in the text format of Prometheus. */
+  metrics(): Promise<string>;
 
   /**
    * Asks every member for its status; one that does not answer has none.
    *
    * @throws {ApiError} if the node stops, or too many of these calls are pending
    */
-  clusterStatus(limit: TimeLimit): Promise<readonly MemberStatus[]>;
-}
+  clusterStatus(limit: TimeLimit): Promise<ClusterStatusAnswer>;
 
-/** The calls that a node of the key-value store answers. */
-export interface KvService extends ClusterService {
-  /** The memory of its store. */
-  readonly memory: MemoryJson;
+  /** Returns the last status of a member's machine; null if it has reported none. */
+  hostStatus(member: NodeId): HostJson | null;
 
-  /**
-   * Proposes a command to the leader and calls back when this node has applied it, or when the time limit
-   * is over. The `outcome` of the error says whether the command may have been applied.
-   */
-  proposeThen(command: Command, options: CallOptions, callbacks: Callbacks<CommandResult>): void;
-
-  /**
-   * Calls back when a read with this consistency may see the node's state. The callback must read at once,
-   * since the reader always shows the latest state.
-   */
-  readThen(
-    consistency: ReadConsistency,
-    options: CallOptions,
-    callbacks: Callbacks<KvReader>,
-  ): void;
-
-  /** The revisions that the node applies, for watches. */
-  readonly events: RevisionFeed;
+  /** Returns what a learner lacks; undefined for a voter, and for a learner that is meant to stay one. */
+  learnerWait(member: NodeId, configuration: Configuration): MemberJson["waitsFor"];
 }

@@ -1,0 +1,146 @@
+// The orders of operators: they become inputs of the replica, and its replies end them.
+
+import { ApiError, invariant } from "@raftkv/core";
+import type { TypeOf } from "@raftkv/core/api";
+import { VERSIONS } from "@raftkv/core/internal";
+import type { Command, CommandResult } from "@raftkv/core/kv";
+import type { NodeId, SnapshotMeta } from "@raftkv/core/raft";
+import { runAt } from "../membership/members_client.ts";
+import {
+  checkMembersFit,
+  membershipFailureOf,
+  transferFailureOf,
+} from "../service/requests/refusals.ts";
+import type {
+  AdminService,
+  CaptureOptions,
+  ChangeRequest,
+  Membership,
+  NewLeader,
+  RunAtUrl,
+  StoreView,
+  TimeLimit,
+} from "../service/services.ts";
+import type { NodeService, NodeServiceOptions } from "./node_service.ts";
+import type { ReplicatedStore } from "./store_service.ts";
+
+/** Administers a node with any state machine. */
+export class NodeAdmin<Result, Service extends NodeService<Result>> implements AdminService {
+  protected readonly service: Service;
+  readonly #options: NodeServiceOptions<Result>;
+  readonly #closed = new AbortController();
+
+  constructor(service: Service, options: NodeServiceOptions<Result>) {
+    this.service = service;
+    this.#options = options;
+  }
+
+  /** Ends the requests to other nodes. */
+  close(): void {
+    this.#closed.abort(new ApiError("stopping"));
+  }
+
+  async runAt(url: string, { timeoutMs }: TimeLimit): Promise<RunAtUrl> {
+    const { host, credentials } = this.#options;
+    return await runAt(url, { host, credentials, timeoutMs, signal: this.#closed.signal });
+  }
+
+  async changeMembership(
+    { change, expectedIndex }: ChangeRequest,
+    limit: TimeLimit,
+  ): Promise<Membership> {
+    checkMembersFit(this.service.members(), [...change.add, ...change.move]);
+    const [first, ...others] = this.service.members();
+    // After a restart, a node without a directory has forgotten its vote and could vote twice. A node
+    // with a directory has an incarnation in its first entry.
+    if (change.add.length > 0 && others.length === 0 && first?.incarnation === undefined) {
+      const message = "The only member keeps its data in memory and cannot add others.";
+      throw new ApiError("change_in_progress", message);
+    }
+    const reply = await this.service.requests.replyTo(limit, (requestId, deadlineMs) => ({
+      kind: "change_membership",
+      requestId,
+      change,
+      expectedIndex,
+      deadlineMs,
+    }));
+    if (reply.kind === "membership_refused") throw membershipFailureOf(reply.reason);
+    invariant(reply.kind === "membership_changed", "a change ends in a configuration");
+    const { index, configuration } = reply;
+    return { index, isCommitted: true, configuration };
+  }
+
+  async transferLeadership(target: NodeId | null, limit: TimeLimit): Promise<NewLeader> {
+    const reply = await this.service.requests.replyTo(limit, (requestId, deadlineMs) => ({
+      kind: "transfer_leadership",
+      target,
+      answer: { requestId, deadlineMs },
+    }));
+    if (reply.kind === "transfer_refused") throw transferFailureOf(reply.reason);
+    invariant(reply.kind === "leadership_transferred", "a transfer ends in a leader");
+    return reply;
+  }
+
+  async capture(options: CaptureOptions): Promise<StoreView> {
+    await this.service.readable(options);
+    const { replica, machine } = this.#options;
+    const captured = replica.capture(() => this.service.backupSlices());
+    if (captured !== null) {
+      return { ...captured, revision: machine.revision, storeId: this.service.storeId };
+    }
+    throw new ApiError("no_leader", "The node is installing a snapshot: try another node.");
+  }
+
+  async takeSnapshot(limit: TimeLimit): Promise<SnapshotMeta> {
+    const reply = await this.service.requests.replyTo(limit, (requestId, deadlineMs) => ({
+      kind: "take_snapshot",
+      requestId,
+      deadlineMs,
+    }));
+    invariant(reply.kind === "snapshot_taken", "a request for a snapshot ends in one");
+    return reply.meta;
+  }
+
+  compareContents(_limit: TimeLimit): Promise<TypeOf<"ContentComparison">> {
+    const message = "The members of a program's state machine compare only commands and results.";
+    return Promise.reject(new ApiError("invalid_argument", message));
+  }
+}
+
+/** Administers a node of the key-value store. */
+export class StoreAdmin extends NodeAdmin<CommandResult, ReplicatedStore> {
+  override async compareContents(limit: TimeLimit): Promise<TypeOf<"ContentComparison">> {
+    const { state: version } = VERSIONS.contentHashes;
+    if (this.service.clusterVersion < version) {
+      throw new ApiError("members_outdated", `A comparison needs cluster version ${version}.`);
+    }
+    const reply = await this.service.requests.replyTo(
+      limit,
+      (requestId, deadlineMs) => ({ kind: "compare_contents", requestId, deadlineMs }),
+    );
+    invariant(reply.kind === "contents_compared", "a comparison ends in its sides");
+    return { index: reply.index, sides: reply.sides.map((members) => ({ members })) };
+  }
+
+  /**
+   * Writes a snapshot of the present state. If the newest one holds that already, the leader first
+   * appends a command without effect: the node keeps two snapshots and the log after the older one, so
+   * only a newer snapshot frees the log that the newest covers.
+   */
+  override async takeSnapshot({ timeoutMs }: TimeLimit): Promise<SnapshotMeta> {
+    const { clock } = this.service.host;
+    const endMs = clock.nowMs() + timeoutMs;
+    const { snapshotIndex, appliedIndex, leaderId } = this.service.status();
+    if (snapshotIndex === appliedIndex && leaderId !== null) {
+      await new Promise<CommandResult>((resolve, reject) =>
+        this.service.proposeThen(NO_EFFECT, { timeoutMs }, { resolve, reject })
+      );
+      // The leader answers for a follower, which may not have applied the command yet.
+      await this.service.readable({ timeoutMs: endMs - clock.nowMs() });
+    }
+    return await super.takeSnapshot({ timeoutMs: endMs - clock.nowMs() });
+  }
+}
+
+/** Also accepted on a full disk. */
+const NO_EFFECT: Command = { kind: "maintain", compactRevision: 0 };

@@ -1,0 +1,44 @@
+// Connects the schedule of backups to the state and the data directory of a node.
+
+import { type BackedUpMachine, TRUSTING } from "../backups/directory.ts";
+import type { DataNeeds } from "../backups/room.ts";
+import { ScheduledBackups } from "../backups/schedule.ts";
+import { diskBoundBytesOf } from "../service/reports/host_status.ts";
+import type { ReportedService } from "../service/reports/sources.ts";
+import type { Services } from "../service/services.ts";
+import type { NodeService, NodeServiceOptions } from "./node_service.ts";
+
+/** Creates the schedule; null if the node writes no backups. */
+export function createBackups<Result>(
+  { service, admin }: Omit<Services<NodeService<Result> & ReportedService>, "reports">,
+  { host, config, machine, replica, onEvent }: NodeServiceOptions<Result>,
+): ScheduledBackups | null {
+  if (config.backups === undefined) return null;
+  const dataNeeds = (): DataNeeds | null =>
+    config.dataDirectory === null ? null : {
+      directory: config.dataDirectory,
+      boundBytes: diskBoundBytesOf(config, service.stateBytes),
+      isFull: replica.isShortOfRoom,
+    };
+  const backedUp: BackedUpMachine = {
+    get revision() {
+      return machine.revision;
+    },
+    get storeId() {
+      return service.storeId;
+    },
+    verifier: () => service.backupVerifier() ?? TRUSTING,
+  };
+  return new ScheduledBackups({
+    ...config.backups,
+    host,
+    service,
+    admin,
+    machine: backedUp,
+    contents: replica.contents,
+    // A backup is no larger than the store is in memory.
+    sizeBytesMax: () => service.memory?.usedBytes ?? service.stateBytes,
+    dataNeeds,
+    onEvent,
+  });
+}
