@@ -1,23 +1,41 @@
-// Joins a cluster: a new node asks any member to add it and gets its id from the cluster.
+// Joins a cluster: a new node asks any member to add it and gets its id from the cluster. An empty
+// node with `--heal on` first asks the listed members whether the cluster exists, and then replaces its
+// former self.
 
 import type { MemberJson, MembersAnswer } from "@raftkv/core/api";
 import { judge, type MemberList, type OwnMembership } from "@raftkv/core/internal";
 import {
   configurationOf,
   type DurableState,
+  hasName,
   isCorrupt,
   isStateLost,
   type Member,
   type NodeId,
 } from "@raftkv/core/raft";
+import type { EmptyNode, Survey } from "@raftkv/core/replica";
+import type { NodeConfig } from "../config/config.ts";
 import { isDialable } from "../config/cluster_list.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import { askMembers, type MembersClientOptions, type MembersResult } from "./members_client.ts";
-import { JoinRefusedError, throwIfStopped } from "./stop_errors.ts";
+import { checkListedUrl, isListedUrl } from "./listed_cluster.ts";
+import {
+  askMembers,
+  type MembersClientOptions,
+  type MembersResult,
+  rosterIn,
+} from "./members_client.ts";
+import { explainOtherCluster, JoinRefusedError, RECOVER, throwIfStopped } from "./stop_errors.ts";
 import { sleep } from "../host/clock.ts";
 
+/** A node that asks for a place. */
+interface Applicant extends MembersClientOptions {
+  /** The random id of its process, which its port shows. */
+  readonly run: string;
+  readonly onEvent: (event: NodeEvent) => void;
+}
+
 /** A request to join. */
-export interface JoinRequest extends MembersClientOptions {
+export interface JoinRequest extends Applicant {
   /** URLs of members to ask; one that answers is enough. */
   readonly urls: readonly string[];
   /** The URL under which others will reach the node. */
@@ -26,9 +44,6 @@ export interface JoinRequest extends MembersClientOptions {
   readonly replaces: NodeId | null;
   /** Whether it also replaces a member at its own URL, whose directory is lost. */
   readonly heals?: boolean;
-  /** The random id of its process, which its port shows. */
-  readonly run: string;
-  readonly onEvent: (event: NodeEvent) => void;
 }
 
 /** The cluster's response to a node that it has added. */
@@ -80,15 +95,112 @@ export async function joinCluster(request: JoinRequest): Promise<Joined> {
   });
 }
 
+/** An empty node, and the members in its settings. */
+export interface HealRequest extends Applicant {
+  readonly node: EmptyNode;
+  readonly config: NodeConfig;
+  /** Returns the other members in its list, or else the old peers that have dialled it. */
+  readonly others: () => readonly Member[];
+}
+
+/**
+ * Waits until the cluster has added the node as a new member, or is known never to have met it.
+ *
+ * @returns Null if the node starts under the id in its settings
+ * @throws {ConfigError} if neither the list nor the cluster has the node's URL for it
+ * @throws {JoinRefusedError} if the cluster refuses to add it, or a listed member leads another cluster
+ */
+export async function healEmptyNode(request: HealRequest): Promise<Joined | null> {
+  const { node, others, onEvent } = request;
+  const report = problemReporter(onEvent);
+  for (let round = 0;; round++) {
+    const results = new Map<Member, MembersResult>();
+    const surveys = await Promise.all(
+      others().map(async (member): Promise<Survey> => {
+        const result = await askMembers(member.url, {
+          ...request,
+          timeoutMs: SURVEY_MS,
+          isStale: true,
+        });
+        results.set(member, result);
+        return { member, answer: result.kind === "empty" ? "empty" : rosterIn(result) };
+      }),
+    );
+    const verdict = judge({ kind: "survey", own: node, surveys, leaders: leadersAmong(results) });
+    throwIfStopped(verdict, node.id);
+    if (verdict.action === "continue") {
+      checkListedUrl(request.config, node.id);
+      return null;
+    }
+    const step = verdict.reason;
+    const outcome = step.kind === "wait"
+      ? { url: step.member.url, problem: whyWaiting(results.get(step.member)!) }
+      : await rejoin(request, { round, witnesses: step.witnesses, results });
+    if (!("problem" in outcome)) return outcome;
+    // Members that start together miss each other at first.
+    if (round >= QUIET_ROUNDS) report(outcome.url, outcome.problem);
+    await pauseAfter(round, request);
+  }
+}
+
+/** Asks one of the witnesses that know a leader, in each round the next. */
+async function rejoin(
+  request: HealRequest,
+  { round, witnesses, results }: {
+    readonly round: number;
+    readonly witnesses: readonly Member[];
+    readonly results: ReadonlyMap<Member, MembersResult>;
+  },
+): Promise<Joined | { readonly url: string; readonly problem: string }> {
+  const { id: name, url: own } = request.node;
+  const led = witnesses.flatMap((member) => {
+    const result = results.get(member);
+    const knowsLeader = result?.kind === "responded" && result.response.leaderId !== null;
+    return knowsLeader ? [{ url: member.url, members: result.response.members }] : [];
+  });
+  const asked = led[round % led.length];
+  if (asked === undefined) return { url: witnesses[0]!.url, problem: NO_QUORUM };
+  const { url, members } = asked;
+  const isOwn = (each: MemberJson) => each.url === own && hasName(each.id, name);
+  // Without the cluster's word, a member that has moved looks like a clone with an address of its own.
+  if (!members.some(isOwn) && !isListedUrl(request.config, name)) {
+    // A follower may not have heard of the move yet.
+    const latest = await askMembers(url, { ...request, timeoutMs: SURVEY_MS });
+    if (latest.kind !== "responded") return { url, problem: NO_QUORUM };
+    if (!latest.response.members.some(isOwn)) checkListedUrl(request.config, name);
+  }
+  const joined = await askToHeal(url, { ...request, name, url: own });
+  return typeof joined === "string" ? { url, problem: joined } : joined;
+}
+
+function leadersAmong(results: ReadonlyMap<Member, MembersResult>) {
+  return [...results].flatMap(([{ url }, result]) =>
+    result.kind === "responded" && result.from !== null && result.response.leaderId === result.from
+      ? { url, clusterId: result.response.clusterId }
+      : []
+  );
+}
+
+function whyWaiting(result: MembersResult): string {
+  if (result.kind === "responded") return explainOtherCluster(result.response);
+  const isDenied = result.kind === "refused" && result.error.code === "unauthenticated";
+  if (isDenied) {
+    return "It refuses this node, which needs the cluster secret and, with TLS, a certificate from " +
+      `the cluster's CA: ${result.error.message}`;
+  }
+  const reason = result.kind === "refused" ? result.error.message : result.reason;
+  return `It may have the cluster's data, so a new cluster needs its answer: ${reason}`;
+}
+
 /**
  * Asks a member to put this node in the place of its former self. Each request gives it another id.
  *
  * @returns The problem, as a text, if the node should ask again
  * @throws {JoinRefusedError} if the cluster refuses to add it
  */
-export async function askToHeal(
+async function askToHeal(
   memberUrl: string,
-  request: MembersClientOptions & Pick<JoinRequest, "url" | "run"> & { readonly name?: string },
+  request: Applicant & { readonly url: string; readonly name?: string },
 ): Promise<Joined | string> {
   const { url, name, run } = request;
   const heal = name === undefined ? { url } : { url, name };
@@ -147,7 +259,7 @@ export async function findMembers(
 
 /** Tries one URL after the other until an attempt returns no text, which names a problem. */
 async function retry<T>(
-  { urls, onEvent, ...client }: Pick<JoinRequest, "urls" | keyof MembersClientOptions | "onEvent">,
+  { urls, onEvent, ...client }: JoinRequest,
   attempt: (url: string) => Promise<T | string>,
 ): Promise<T> {
   const report = problemReporter(onEvent);
@@ -162,7 +274,7 @@ async function retry<T>(
 }
 
 /** Returns a function that reports the problem at a URL, unless it is the same as the last one there. */
-export function problemReporter(
+function problemReporter(
   onEvent: JoinRequest["onEvent"],
 ): (url: string, problem: string) => void {
   const reported = new Map<string, string>();
@@ -173,10 +285,7 @@ export function problemReporter(
 }
 
 /** Waits longer after each round of attempts. Rejects with the reason of the signal. */
-export async function pauseAfter(
-  round: number,
-  { host, signal }: MembersClientOptions,
-): Promise<void> {
+async function pauseAfter(round: number, { host, signal }: MembersClientOptions): Promise<void> {
   await sleep(host.clock, Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** round), signal);
 }
 
@@ -252,9 +361,14 @@ function problemOf(result: Exclude<MembersResult, { kind: "responded" }>): strin
   );
 }
 
+const NO_QUORUM = "It has the cluster's data, but no majority. Start the members that have their " +
+  `data. If a majority has lost it, stop that node and run ${RECOVER} on its directory; this ` +
+  "node then joins by itself";
 const REMOVED_AGAIN = "The cluster has removed the new member again";
 
 const REQUEST_MS = 5_000;
+const SURVEY_MS = 2_000;
 const FIND_MS = 500;
+const QUIET_ROUNDS = 4;
 const PAUSE_MS_MIN = 100;
 const PAUSE_MS_MAX = 2_000;

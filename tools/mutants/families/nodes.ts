@@ -21,7 +21,7 @@ export const NODES: readonly Mutant[] = [
     replacement: "last.index",
     also: [
       {
-        file: "server/membership/heal.ts",
+        file: "server/membership/join.ts",
         anchor: "led[round % led.length]",
         replacement: "led[0]",
       },
