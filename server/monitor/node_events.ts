@@ -1,5 +1,6 @@
 // Events of a node for the operator. `raftkv serve` writes each as a line of its log.
 
+import { CLOCK_SKEW_MS_MAX } from "@raftkv/core/api";
 import type { LogIndex, NodeId, Term } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import { explainTlsFailure } from "../config/tls_failure.ts";
@@ -148,16 +149,18 @@ const REFUSAL_HELP: ReadonlyMap<string, string> = new Map([
 /** The state of a replica that events report changes of. */
 export type ObservedState = Pick<
   Replica<unknown>,
-  "leaderId" | "term" | "damage" | "isShortOfRoom"
+  "leaderId" | "term" | "damage" | "isShortOfRoom" | "reports" | "contents"
 >;
 
-/** Reports changes of a replica's leader, damage and disk space. */
+/** Reports each change of a replica's leader, damage and disk space, and of its peers' clocks and contents. */
 export class ReplicaObserver {
   readonly #onEvent: (event: NodeEvent) => void;
   #leaderId: NodeId | null = null;
   #term = 0;
   #isWhole = true;
   #isShortOfRoom = false;
+  readonly #skewed = new Set<NodeId>();
+  #sides: string | undefined;
 
   constructor(onEvent: (event: NodeEvent) => void) {
     this.#onEvent = onEvent;
@@ -186,5 +189,27 @@ export class ReplicaObserver {
       this.#isShortOfRoom = isShortOfRoom;
       this.#onEvent({ kind: isShortOfRoom ? "short_of_room" : "has_room" });
     }
+    this.#compareClocks(state);
+    this.#compareContents(state);
+  }
+
+  #compareClocks({ reports }: ObservedState): void {
+    for (const [peer, { skewMs }] of reports) {
+      // The gap between the two thresholds keeps a clock near one of them out of the log.
+      if (Math.abs(skewMs) < CLOCK_SKEW_MS_MAX / 2) {
+        if (this.#skewed.delete(peer)) this.#onEvent({ kind: "clocks_agree", peer });
+      } else if (Math.abs(skewMs) > CLOCK_SKEW_MS_MAX && !this.#skewed.has(peer)) {
+        this.#skewed.add(peer);
+        this.#onEvent({ kind: "clock_skew", peer, skewMs });
+      }
+    }
+  }
+
+  #compareContents({ contents: { difference } }: ObservedState): void {
+    const sides = difference?.sides;
+    const seen = sides?.join(" ");
+    if (seen === this.#sides) return;
+    this.#sides = seen;
+    this.#onEvent(sides ? { kind: "contents_differ", sides } : { kind: "contents_agree" });
   }
 }

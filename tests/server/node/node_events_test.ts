@@ -14,7 +14,14 @@ const LOST = [positionOf(2, 1), positionOf(3, 1)];
 function eventsOf(changes: readonly object[]): readonly NodeEvent[][] {
   let events: NodeEvent[] = [];
   const observer = new ReplicaObserver((event) => void events.push(event));
-  const state = { leaderId: null, term: 0 as Term, damage: INTACT, isShortOfRoom: false };
+  const state = {
+    leaderId: null,
+    term: 0 as Term,
+    damage: INTACT,
+    isShortOfRoom: false,
+    reports: new Map(),
+    contents: { isCompared: false, agreement: null, difference: null },
+  };
   return changes.map((change) => {
     events = [];
     observer.onTurn(Object.assign(state, change));
