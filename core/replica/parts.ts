@@ -67,7 +67,7 @@ export class ReplicaParts<Result> {
     this.checker = new CorruptionChecker(machine, { heartbeatMs, output });
     const { hashContents, now: { monotonicMs: nowMs } } = options;
     this.contents = new ContentChecker({ node, machine, hashContents, output, nowMs });
-    this.maintenance = new PeriodicCommands(machine, { heartbeatMs, random: options.random });
+    this.maintenance = new PeriodicCommands(machine, { node, random });
     this.repairs = new Repairs(node, { heartbeatMs, output });
     this.reports = reporting === undefined
       ? null

@@ -2,14 +2,17 @@
 
 import type { Term } from "../raft/ids.ts";
 import type { Instant } from "../raft/instant.ts";
+import type { RaftNode } from "../raft/node.ts";
 import type { Random } from "../random.ts";
 import type { Proposals } from "./proposals.ts";
 import type { LeaderTime, StateMachine } from "./state_machine.ts";
 
-/** The schedule of the periodic commands. */
+type Leader = Pick<RaftNode<unknown>, "heartbeatDueMs">;
+
+/** The schedule of the periodic commands. It follows the heartbeats, so that a leader wakes once for both. */
 export class PeriodicCommands {
   readonly #machine: StateMachine<unknown>;
-  readonly #heartbeatMs: number;
+  readonly #node: Leader;
   readonly #random: Random;
   #dueMs = -Infinity;
   /** Whether the last call returned a command. The next call then follows at once: more may be due. */
@@ -18,11 +21,11 @@ export class PeriodicCommands {
   /** Creates a schedule. It stays empty if the machine has no `maintenance`. */
   constructor(
     machine: StateMachine<unknown>,
-    { heartbeatMs, random }: { readonly heartbeatMs: number; readonly random: Random },
+    { node, random }: { readonly node: Leader; readonly random: Random },
   ) {
     this.#random = random;
     this.#machine = machine;
-    this.#heartbeatMs = heartbeatMs;
+    this.#node = node;
   }
 
   /** The time of the next call, or infinity if the machine has no `maintenance`. */
@@ -51,7 +54,7 @@ export class PeriodicCommands {
     if (monotonicMs < this.#dueMs && !this.#hadWork) return;
     // This time must advance also while the last command is pending, or the host would call the
     // replica in a busy loop.
-    this.#dueMs = monotonicMs + this.#heartbeatMs;
+    this.#dueMs = this.#node.heartbeatDueMs;
     if (proposals.isOwnPending) return;
     const time = { term, timeMs: wallMs, isShortOfRoom, random: this.#random, ...members?.() };
     const payload = this.#machine.maintenance?.(time) ?? null;

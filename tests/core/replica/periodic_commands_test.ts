@@ -8,10 +8,13 @@ const HEARTBEAT_MS = 100;
 /** A machine that always has something to do, and the commands that were proposed for it. */
 function busy() {
   const machine = Object.assign(new JournalMachine(), { maintenance: () => line("due") });
-  const maintenance = new PeriodicCommands(machine, { heartbeatMs: HEARTBEAT_MS, random: () => 0 });
+  const node = { heartbeatDueMs: HEARTBEAT_MS };
+  const maintenance = new PeriodicCommands(machine, { node, random: () => 0 });
   const proposals = { isOwnPending: false, proposed: 0, addOwn: () => void proposals.proposed++ };
-  const flush = (monotonicMs: number) =>
+  const flush = (monotonicMs: number) => {
+    if (monotonicMs >= node.heartbeatDueMs) node.heartbeatDueMs = monotonicMs + HEARTBEAT_MS;
     maintenance.flush(proposals, { term: 1 as Term, now: { monotonicMs, wallMs: 0 } });
+  };
   return { maintenance, proposals, flush };
 }
 
@@ -27,7 +30,15 @@ Deno.test("while the leader's own command is pending, the replica does not wake 
   assertEquals(proposals.proposed, 1);
 });
 
-Deno.test("once that command has ended, the next is proposed at once", () => {
+Deno.test("a call between two heartbeats gives the leader no second time to wake", () => {
+  const { maintenance, flush } = busy();
+  flush(0);
+  maintenance.wake();
+  flush(30);
+  assertEquals(maintenance.dueMs, HEARTBEAT_MS);
+});
+
+Deno.test("once its own command has ended, the next is proposed at once", () => {
   const { proposals, flush } = busy();
   flush(0);
   proposals.isOwnPending = true;
