@@ -87,7 +87,7 @@ export class AdminRequests {
       if ("completion" in started) this.#started.push({ origin, body, ...started });
       else this.#end(origin, started.result);
     };
-    this.#queue.flush(node, { ...host, start });
+    this.#queue.flush(node, { nowMs: host.nowMs, isUp: host.isUp, start });
   }
 
   /** Handles the leader's response to a forwarded request. */

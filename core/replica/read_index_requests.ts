@@ -105,8 +105,8 @@ export class ReadIndexRequests {
       for (const mode of ["linearizable", "lease"] as const) {
         const requestIds = this.#takeWaiting(mode);
         if (requestIds.length === 0) continue;
-        const asked = { mode, requestIds, askedAtMs: host.nowMs };
-        node.read({ kind: "clients", ...asked }, { lease: mode === "lease" });
+        const token = { kind: "clients", mode, requestIds, askedAtMs: host.nowMs } as const;
+        node.read(token, { lease: mode === "lease" });
       }
       return;
     }

@@ -66,8 +66,8 @@ export class Snapshots {
     // After a crash, a snapshot of entries that are not on this disk would be ahead of the log.
     if (appliedIndex > this.#node.durableIndex) return;
     const demand = this.#node.snapshotDemandAt(appliedIndex);
-    const isNeeded = demand.isNeeded || this.#requests.size > 0;
-    if (!this.#policy.isDue({ ...demand, isNeeded }, now)) return;
+    const isAsked = this.#requests.size > 0;
+    if (!this.#policy.isDue(isAsked ? { ...demand, isNeeded: true } : demand, now)) return;
     const state = capture();
     if (state === null) return;
     this.#policy.onBegin();
