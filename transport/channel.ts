@@ -121,7 +121,8 @@ export class Channel {
   }
 
   #nextTick(): () => void {
-    return this.#context.timers.setTimer(this.#context.limits.keepaliveMs, () => this.#onTick());
+    const { timers, limits: { keepaliveMs } } = this.#context;
+    return timers.setTimer(timers.nextRoundMs?.(keepaliveMs) ?? keepaliveMs, () => this.#onTick());
   }
 
   #onTick(): void {

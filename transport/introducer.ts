@@ -55,7 +55,9 @@ export class Introducer {
   }
 
   #setRoundTimer(): () => void {
-    return this.#context.timers.setTimer(this.#rounds.pauseMs, () => {
+    const { timers } = this.#context;
+    const { pauseMs } = this.#rounds;
+    return timers.setTimer(timers.nextRoundMs?.(pauseMs) ?? pauseMs, () => {
       this.#cancelRound = this.#setRoundTimer();
       for (const url of this.#rounds.nextRound()) {
         if (!this.#attempts.has(url)) this.#dial(url);

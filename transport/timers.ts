@@ -8,6 +8,12 @@ export interface Timers {
    * @returns A function that cancels the timer. It does nothing after `ring` was called.
    */
   setTimer(delayMs: number, ring: () => void): () => void;
+
+  /**
+   * Returns the delay until the next round of periodic work. A host shifts it a little, so that all
+   * its periodic work wakes the process once. Default: the interval.
+   */
+  nextRoundMs?(intervalMs: number): number;
 }
 
 /** The system's timers. */

@@ -27,6 +27,7 @@ export function meshTimersOn(clock: Clock): Timers {
       const timer = clock.setTimer(delayMs, ring);
       return () => timer.cancel();
     },
+    nextRoundMs: (intervalMs) => nextRoundMs(clock, intervalMs),
   };
 }
 
@@ -49,12 +50,24 @@ export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
 /** Calls `ring` after each interval, until the result is cancelled. */
 export function repeat(clock: Clock, intervalMs: number, ring: () => void): Pick<Timer, "cancel"> {
   const onTimer = () => {
-    timer = clock.setTimer(intervalMs, onTimer);
+    timer = clock.setTimer(nextRoundMs(clock, intervalMs), onTimer);
     ring();
   };
-  let timer = clock.setTimer(intervalMs, onTimer);
+  let timer = clock.setTimer(nextRoundMs(clock, intervalMs), onTimer);
   return { cancel: () => timer.cancel() };
 }
+
+/**
+ * Returns the delay that ends an interval on the nearest step of a common grid, if it is a whole number
+ * of steps. A wake-up costs an idle node more than the work that follows it.
+ */
+function nextRoundMs(clock: Clock, intervalMs: number): number {
+  if (intervalMs % GRID_MS !== 0) return intervalMs;
+  const nowMs = clock.nowMs();
+  return Math.round(nowMs / GRID_MS) * GRID_MS + intervalMs - nowMs;
+}
+
+const GRID_MS = 500;
 
 /** A time limit. Disposing of it cancels its timer. */
 export interface Timeout extends Disposable {

@@ -65,3 +65,14 @@ Deno.test("the host's clock ends a WebSocket whose client does not confirm the c
   await listener.close();
   assertEquals(clock.timerCount, 0);
 });
+
+Deno.test("repeating timers ring together, whenever each has begun", () => {
+  const clock = new ManualClock();
+  const rings: number[] = [];
+  for (const intervalMs of [500, 1_000]) {
+    clock.advance(170);
+    repeat(clock, intervalMs, () => rings.push(clock.nowMs()));
+  }
+  clock.advance(2_200);
+  assertEquals(rings, [500, 1_000, 1_500, 1_500, 2_000, 2_500, 2_500]);
+});
