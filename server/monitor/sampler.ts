@@ -22,6 +22,8 @@ interface Reading {
   readonly revision: number;
   readonly requests: Total;
   readonly fsyncs: Total;
+  /** The mean time of the syncs since the reading before. */
+  readonly fsyncMs: number | null;
 }
 
 /** Reads the counters every two seconds. All times are those of the monotonic clock. */
@@ -44,15 +46,18 @@ export class Sampler {
       requests.count += total.count;
       requests.sumMs += total.sumMs;
     }
+    const fsyncs = this.#counters.fsync.total;
+    const fsyncMs = meanMs(this.#readings.at(-1)?.fsyncs ?? fsyncs, fsyncs);
     this.#readings = [
       ...this.#readings.filter(({ atMs }) => atMs >= nowMs - KEPT_MS),
-      { atMs: nowMs, revision, requests, fsyncs: this.#counters.fsync.total },
+      { atMs: nowMs, revision, requests, fsyncs, fsyncMs },
     ];
   }
 
   /** The median of the samples' sync times, which a single slow sync does not move; null after few. */
   get medianSyncMs(): number | null {
-    const times = this.samplesAt(0).flatMap(({ fsyncMs }) => fsyncMs ?? []).sort((a, b) => a - b);
+    const times = this.#readings.slice(1).map(({ fsyncMs }) => fsyncMs).filter((ms) => ms !== null);
+    times.sort((a, b) => a - b);
     return times.length < SYNC_SAMPLES_MIN ? null : times[times.length >> 1]!;
   }
 
@@ -66,7 +71,7 @@ export class Sampler {
         revisionsPerSecond: rounded((end.revision - start.revision) / seconds),
         requestsPerSecond: rounded((end.requests.count - start.requests.count) / seconds),
         requestMs: meanMs(start.requests, end.requests),
-        fsyncMs: meanMs(start.fsyncs, end.fsyncs),
+        fsyncMs: end.fsyncMs,
       };
     });
   }
