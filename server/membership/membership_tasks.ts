@@ -64,8 +64,8 @@ export interface MembershipTaskOptions
 /**
  * Starts the tasks.
  *
- * @returns A function to call after each turn of the replica. It runs the tasks if the members or the
- *   leader have changed.
+ * @returns A function to call when the members or the leader may have changed. It runs the tasks
+ *   if they have.
  */
 export function startMembershipTasks(options: MembershipTaskOptions): () => void {
   const { clusterId, replica, admin, isAdvertised, signal, onEvent } = options;
@@ -108,7 +108,7 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
   let configuration: Configuration | null = null;
   let isCommitted = false;
   let leaderId: NodeId | null = null;
-  const onTurn = () => {
+  const review = () => {
     if (
       replica.configuration === configuration && replica.leaderId === leaderId &&
       replica.isConfigurationCommitted === isCommitted
@@ -116,8 +116,8 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
     ({ configuration, leaderId, isConfigurationCommitted: isCommitted } = replica);
     for (const task of tasks) task.update();
   };
-  onTurn();
-  return onTurn;
+  review();
+  return review;
 }
 
 /** Starts the rounds in which the node introduces itself and asks for the members. */

@@ -167,7 +167,7 @@ export class ReplicaObserver {
   }
 
   /** Compares the state with that of the last call. */
-  onTurn(state: ObservedState): void {
+  review(state: ObservedState): void {
     const { leaderId, term, damage, isShortOfRoom } = state;
     if (leaderId !== this.#leaderId || (leaderId !== null && term !== this.#term)) {
       const former = this.#leaderId;

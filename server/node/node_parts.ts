@@ -1,9 +1,18 @@
 // The parts of a node as one ordered list. Each phase of the node's life calls them from first to last.
 
+import type { Replica } from "@raftkv/core/replica";
+
 /** The duties of one part. It has only those of the phases that concern it. */
 export interface NodePart {
-  /** Follows a turn of the replica, which has taken its inputs and may have applied entries. */
+  /** Follows every turn of the replica. It is for checks of safety, and for work that requests wait for. */
   readonly onTurn?: (nowMs: number) => void;
+  /**
+   * Follows a turn that has changed the node's standing (see `Standing`). For housekeeping, it also
+   * follows a turn several times a second, in every role and without a leader.
+   */
+  readonly review?: (nowMs: number) => void;
+  /** Whether `review` also follows each turn that has applied entries. */
+  readonly readsState?: true;
   /** Refuses further work that needs several requests to the replica. Returns whether none is left. */
   readonly drain?: () => boolean;
   /** Refuses new work, and ends work that only waits. The node may call it more than once. */
@@ -12,17 +21,42 @@ export interface NodePart {
   readonly close?: () => void | Promise<void>;
 }
 
+/** A turn of the replica that has ended. */
+export interface Turn {
+  readonly nowMs: number;
+  readonly hasApplied: boolean;
+  /** Whether it has changed the node's standing. */
+  readonly isChanged: boolean;
+}
+
+/** The shortest time between two reviews that only time causes. */
+const REVIEW_MS = 250;
+
 /** Runs the phases. */
 export class NodeParts {
   readonly #parts: readonly NodePart[];
+  /** The calls after a turn, in the order of the parts. */
+  readonly #calls: Record<"always" | "applied" | "all", readonly ((nowMs: number) => void)[]>;
+  #reviewAtMs = -Infinity;
 
   constructor(parts: readonly NodePart[]) {
+    const callsWith = (isReviewed: (part: NodePart) => boolean) =>
+      parts.flatMap((part) => [part.onTurn, isReviewed(part) ? part.review : undefined])
+        .filter((call) => call !== undefined);
     this.#parts = parts;
+    this.#calls = {
+      always: callsWith(() => false),
+      applied: callsWith(({ readsState }) => readsState === true),
+      all: callsWith(() => true),
+    };
   }
 
   /** Lets the parts follow a turn. */
-  onTurn(nowMs: number): void {
-    for (const part of this.#parts) part.onTurn?.(nowMs);
+  onTurn({ nowMs, hasApplied, isChanged }: Turn): void {
+    const { always, applied, all } = this.#calls;
+    const isDue = isChanged || nowMs >= this.#reviewAtMs;
+    if (isDue) this.#reviewAtMs = nowMs + REVIEW_MS;
+    for (const call of isDue ? all : hasApplied ? applied : always) call(nowMs);
   }
 
   /** Drains every part, and returns whether all of them are done. */
@@ -46,5 +80,31 @@ export class NodeParts {
       // Parts that close at once do so together: no request sees only some of them closed.
       if (closing !== undefined) await closing;
     }
+  }
+}
+
+/** The facts of a node that rarely change, and that its parts must learn in the turn of a change. */
+export class Standing {
+  #facts: readonly unknown[] = [];
+
+  /** Reads the facts, and returns whether any differs from the last call. */
+  maybeUpdate(
+    replica: Replica<unknown>,
+    state: { readonly clusterVersion: number; readonly storeId: string | null },
+  ): boolean {
+    const before = this.#facts;
+    this.#facts = [
+      replica.leaderId,
+      replica.term,
+      replica.configuration,
+      replica.configurationIndex,
+      replica.isConfigurationCommitted,
+      replica.damage.isWhole,
+      replica.isShortOfRoom,
+      replica.contents.difference?.sides.join(" "),
+      state.clusterVersion,
+      state.storeId,
+    ];
+    return this.#facts.some((fact, at) => fact !== before[at]);
   }
 }

@@ -114,7 +114,7 @@ export abstract class NodeService<Result> implements ReportedService {
     return [
       // First to stop, so that the work which later parts end cannot send a new request.
       { stop: () => this.requests.stop(), close: () => this.requests.close() },
-      { onTurn: () => this.#reportVersion() },
+      { review: () => this.#reportVersion() },
     ];
   }
 

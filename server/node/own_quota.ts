@@ -26,8 +26,6 @@ export class OwnQuota {
   readonly #machine: KvStateMachine;
   #bytes: number;
   #phase: "behind" | "reading" | "settled";
-  /** No read begins before this time. The failure of one causes the next turn. */
-  #dueMs = -Infinity;
 
   constructor(service: QuotaService, options: OwnQuotaOptions) {
     const { quotaBytes = 0, heapQuotaBytes } = options.config;
@@ -52,13 +50,12 @@ export class OwnQuota {
     return this.#phase === "settled" && this.#bytes > this.fittingBytes;
   }
 
-  /** Follows the replica. */
-  onTurn(nowMs: number): void {
-    if (this.#phase !== "behind" || nowMs < this.#dueMs) return;
+  /** Reads the latest state once there is a leader. The next review repeats a read that has failed. */
+  review(): void {
+    if (this.#phase !== "behind") return;
     const service = this.#service;
     if (service.isStopping || service.status().leaderId === null) return;
     this.#phase = "reading";
-    this.#dueMs = nowMs + RETRY_MS;
     service.readThen({ consistency: "linearizable" }, LIMIT, {
       resolve: () => {
         this.#phase = "settled";
@@ -69,7 +66,6 @@ export class OwnQuota {
   }
 }
 
-const RETRY_MS = 100;
 const LIMIT = { timeoutMs: 5_000 };
 
 /** Returns the node's last quota in its log or snapshot. */

@@ -58,15 +58,15 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
       ...service.parts(),
       memoryReporter(service, onEvent),
       { onTurn: (nowMs) => authTasks.onTurn(nowMs) },
-      { onTurn: (nowMs) => quota.onTurn(nowMs) },
+      { review: () => quota.review() },
       { drain: () => atomicWrites.drain() },
-      { onTurn: () => etcd.onTurn(replica.leaderId), stop: () => etcd.stop() },
+      { review: () => etcd.review(replica.leaderId), stop: () => etcd.stop() },
       { onTurn: () => version.onTurn(), stop: () => version.stop() },
       { onTurn: () => writeQueue.advance(), stop: () => writeQueue.stop() },
       { onTurn: () => events.onTurn(), stop: () => events.stop() },
       // A socket closes after the pending requests have failed, so that its client gets those failures.
-      { onTurn: () => sockets.onTurn(), close: () => sockets.close() },
-      { onTurn: (nowMs) => monitor.sampler.onTime(nowMs, machine.revision) },
+      { review: () => sockets.review(), close: () => sockets.close() },
+      { review: (nowMs) => monitor.sampler.onTime(nowMs, machine.revision) },
     ],
   };
 }
@@ -117,7 +117,8 @@ function memoryReporter(
     clock.dateMs() - (events.history.timeOf(events.revision) ?? 0)
   );
   return {
-    onTurn(nowMs) {
+    readsState: true,
+    review(nowMs) {
       const event = observer.observe(service.memory, nowMs);
       if (event !== null) onEvent(event);
     },

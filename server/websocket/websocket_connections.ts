@@ -71,7 +71,7 @@ export class WebSocketConnections {
   }
 
   /** Checks the tokens, and tells all clients of a new leader, new members or the store's id. */
-  onTurn(): void {
+  review(): void {
     if (this.#connections.size === 0) return;
     this.#checkTokens();
     if (!this.#maybeNoteChange()) return;

@@ -114,7 +114,7 @@ export async function withNode(
     onInternalError,
     ...(limits && { limits }),
   });
-  service.onTurn = () => connections.onTurn();
+  service.onTurn = () => connections.review();
   const listener = listen({
     host: systemHost,
     address: { host: "127.0.0.1", port: 0 },

@@ -114,7 +114,7 @@ export class Dispatcher {
   }
 
   /** Ends the calls that require a leader, if the node has long had none. Their clients try another node. */
-  onTurn(leaderId: string | null): void {
+  review(leaderId: string | null): void {
     const sinceMs = this.#leaderlessSinceMs;
     this.#leaderlessSinceMs = leaderId === null ? sinceMs ?? this.service.host.clock.nowMs() : null;
     if (!this.#isLongWithoutLeader()) return;

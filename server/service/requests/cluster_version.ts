@@ -79,6 +79,7 @@ export class ClusterVersion {
 
   /** Ends the waits that are over; to be called after each turn of the replica. */
   onTurn(): void {
+    if (this.#waiting.size === 0) return;
     for (const waiting of this.#waiting) {
       const { version, sinceMs, timeoutMs } = waiting;
       const leftMs = sinceMs + timeoutMs - this.#options.host.clock.nowMs();

@@ -24,7 +24,7 @@ function eventsOf(changes: readonly object[]): readonly NodeEvent[][] {
   };
   return changes.map((change) => {
     events = [];
-    observer.onTurn(Object.assign(state, change));
+    observer.review(Object.assign(state, change));
     return events;
   });
 }

@@ -1,9 +1,10 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { KvStateMachine } from "@raftkv/core/kv";
+import type { Replica } from "@raftkv/core/replica";
 import { loadNodeConfig } from "@raftkv/server";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { createStoreApi } from "../../../server/node/store_api.ts";
-import { NodeParts } from "../../../server/node/node_parts.ts";
+import { NodeParts, Standing } from "../../../server/node/node_parts.ts";
 import { startReplicated } from "../../../server/node/start_node.ts";
 import { until } from "../../support/harness/until.ts";
 import { connect } from "../ws_client.ts";
@@ -22,6 +23,61 @@ Deno.test("all parts stop before the first closes, and each closes after the one
   slow.resolve();
   await closing;
   assertEquals(calls, ["close c", "close d"]);
+});
+
+Deno.test("a review follows a change at once and else only time, in the order of the parts", () => {
+  const calls: string[] = [];
+  const note = (call: string) => () => void calls.push(call);
+  const parts = new NodeParts([
+    { review: note("rare") },
+    { onTurn: note("always") },
+    { review: note("state"), readsState: true },
+  ]);
+  const callsAt = (nowMs: number, { hasApplied = false, isChanged = false } = {}) => {
+    parts.onTurn({ nowMs, hasApplied, isChanged });
+    return calls.splice(0).join(" ");
+  };
+  assertEquals(callsAt(0), "rare always state");
+  assertEquals(callsAt(1), "always");
+  assertEquals(callsAt(2, { hasApplied: true }), "always state");
+  assertEquals(callsAt(3, { isChanged: true }), "rare always state");
+  assertEquals(callsAt(252), "always");
+  assertEquals(callsAt(253), "rare always state");
+});
+
+Deno.test("each fact of a node's standing counts as a change, once", () => {
+  const node = {
+    leaderId: null,
+    term: 1,
+    configuration: {},
+    configurationIndex: 1,
+    isConfigurationCommitted: false,
+    damage: { isWhole: true },
+    isShortOfRoom: false,
+    contents: { difference: null },
+    clusterVersion: 1,
+    storeId: null,
+  };
+  const standing = new Standing();
+  const isChanged = () => standing.maybeUpdate(node as unknown as Replica<unknown>, node);
+  const changes = [
+    {},
+    { leaderId: "n2" },
+    { term: 2 },
+    { configuration: {} },
+    { configurationIndex: 2 },
+    { isConfigurationCommitted: true },
+    { damage: { isWhole: false } },
+    { isShortOfRoom: true },
+    { contents: { difference: { sides: [["n1"], ["n2"]] } } },
+    { contents: { difference: { sides: [["n1", "n3"], ["n2"]] } } },
+    { clusterVersion: 2 },
+    { storeId: "s" },
+  ];
+  for (const change of changes) {
+    Object.assign(node, change);
+    assertEquals([isChanged(), isChanged()], [true, false], JSON.stringify(change));
+  }
 });
 
 Deno.test("a part drains while an earlier one still has work", () => {

@@ -19,6 +19,7 @@ import {
 import { Replica, type Reply, StateDivergedError } from "@raftkv/core/replica";
 import { ReplicaLoop } from "../../../server/node/replica_loop.ts";
 import { append, position } from "../../support/harness/raft_messages.ts";
+import { hostWithClock } from "../../support/host.ts";
 import { JournalMachine, line } from "../../support/journal_machine.ts";
 import { BUDGET_MS } from "../../../server/scheduler.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
@@ -74,7 +75,7 @@ class Harness {
   isUrgent: (() => boolean) | null = null;
   #onTurn = () => {};
 
-  constructor(ids: readonly string[], machine = new JournalMachine()) {
+  constructor(ids: readonly string[], machine = new JournalMachine(), host = systemHost) {
     const unused = () => Promise.reject(new Error("Not part of this test"));
     const store: Storage = {
       recovered,
@@ -111,7 +112,7 @@ class Harness {
       timing: DEFAULT_TIMING,
       windows: DEFAULT_FLOW_CONTROL,
       random: pcg32(1),
-      now: instantOf(systemHost.clock),
+      now: instantOf(host.clock),
       machine,
       snapshotLogBytesMin: 1 << 20,
     });
@@ -119,7 +120,7 @@ class Harness {
       replica,
       store,
       transport,
-      host: systemHost,
+      host,
       onReply: (reply) => this.replies.push(reply),
       onTurn: () => this.#onTurn(),
       onFatal: (error) => {
@@ -302,4 +303,19 @@ Deno.test("a stop writes nothing more after a write has failed", async () => {
   disk.fail(0, new Error("Input/output error"));
   await finished;
   assertEquals([disk.batches.length, recorded.includes(2)], [1, false]);
+});
+
+Deno.test("a node without a leader has turns for its housekeeping before its election timeout", async () => {
+  const delayMs = Promise.withResolvers<number>();
+  const host = hostWithClock({
+    nowMs: () => 0,
+    setTimer(ms) {
+      delayMs.resolve(ms);
+      return { cancel() {}, keepAlive() {} };
+    },
+  });
+  const { loop } = new Harness(["n1", "n2", "n3"], new JournalMachine(), host);
+  loop.push({ kind: "tick" });
+  assertEquals(await delayMs.promise, 500);
+  await loop.stop();
 });

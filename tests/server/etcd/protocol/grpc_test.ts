@@ -198,7 +198,7 @@ Deno.test("a call ends at its reset, its deadline, the lack of a leader, and a s
   );
   const turnAt = (nowMs: number) => {
     service.host = hostWithClock({ nowMs: () => nowMs });
-    dispatcher.onTurn(null);
+    dispatcher.review(null);
   };
   turnAt(0);
   turnAt(2_999);
