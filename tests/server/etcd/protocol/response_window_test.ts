@@ -2,12 +2,13 @@ import { assertEquals } from "@std/assert";
 import { typeOf } from "../../../../server/etcd/protocol/message_type.ts";
 import { PagedList } from "../../../../server/etcd/protocol/paged_list.ts";
 import { isQuickToEncode, windowOf } from "../../../../server/etcd/protocol/response_window.ts";
+import { FakeService } from "../../fake_service.ts";
 
 const records = (length: number, valueBytes: number) =>
   Array.from({ length }, () => ({ key: "a", value: new Uint8Array(valueBytes) }));
 
 Deno.test("only a few values that fit a window are encoded without a pause", () => {
-  const service = { stateBytes: 0 };
+  const service = new FakeService();
   const read = { service, call: {} } as unknown as Parameters<typeof windowOf>[2];
   const isQuick = (kvs: unknown) =>
     isQuickToEncode(windowOf(typeOf("RangeResponse"), { kvs }, read));
