@@ -27,9 +27,10 @@
 // - A client that lacks the required TLS or certificate reaches only `/livez` and `/readyz`.
 // - An error of `accept` or of one connection never ends the listener.
 
+import type { Duplex } from "node:stream";
 import { Reminder } from "@raftkv/core/reminder/internal";
 import { isOutOfFiles } from "@raftkv/storage";
-import { Connections, end } from "./connection.ts";
+import { type Connection, type ConnectionOptions, Connections, end } from "./connection.ts";
 import { ConnectionSocket } from "./connection_socket.ts";
 import { Http1Connection } from "./http1/connection.ts";
 import { Http2Connection } from "./http2/connection.ts";
@@ -37,8 +38,10 @@ import type { Listener, ListenerOptions } from "./options.ts";
 import { WebSocketServer } from "./websocket_server.ts";
 import { PEER_PATH } from "@raftkv/transport";
 import { GrpcError, type GrpcHandler, refuseCall, STATUS } from "./grpc.ts";
-import { type Client, failureResponse, type HttpHandler } from "./message.ts";
+import { type Client, failureResponse, type HttpHandler, type HttpRequest } from "./message.ts";
 import { type Accepted, TlsServer } from "./tls_server.ts";
+import { TlsStream } from "./tls_stream.ts";
+import { upgradeFailure } from "./websocket_upgrade.ts";
 import type { ByteStream, IncomingConnection, Port, Resources } from "../host/host.ts";
 import { sleep } from "../host/clock.ts";
 
@@ -192,12 +195,6 @@ class PortListener implements Listener {
     const connection = new Http1Connection(stream, options);
     this.#connections.add(connection);
     let isHandedOver = false;
-    const socketOf = (isPeer: boolean) => {
-      isHandedOver = true;
-      const socket = this.#socketOf(stream, connection.rest());
-      if (!isPeer) socket.limitMessages(options);
-      return socket;
-    };
     try {
       const request = await connection.serve();
       if (request?.protocol === "h2") {
@@ -208,8 +205,12 @@ class PortListener implements Listener {
       } else if (request !== null) {
         const isPeer = request.path === PEER_PATH;
         const refusal = (isPeer ? peerFailure() : clientFailure) ??
-          this.#webSockets.accept(identified(request), () => socketOf(isPeer));
-        if (refusal !== null) await connection.refuse(refusal);
+          upgradeFailure(request, this.#options.origins);
+        if (refusal !== null) return await connection.refuse(refusal);
+        const upgrade = { request: identified(request), stream, received: connection.rest() };
+        if (isPeer) this.#acceptPeer(upgrade);
+        else this.#acceptClient(upgrade, options);
+        isHandedOver = true;
       }
     } catch {
       // The connection broke, or a limit ended it.
@@ -219,14 +220,43 @@ class PortListener implements Listener {
     }
   }
 
-  #socketOf(stream: ByteStream, received: Uint8Array): ConnectionSocket {
+  #acceptClient({ request, stream, received }: Upgrade, options: ConnectionOptions): void {
     const socket = new ConnectionSocket(stream, received);
-    this.#connections.add(socket);
-    socket.on("close", () => this.#connections.delete(socket));
+    socket.limitMessages(options);
+    this.#keepUntilClosed(socket, socket);
+    this.#webSockets.acceptClient(request, socket);
+  }
+
+  /** The mesh limits a peer, so with TLS it needs no stream besides that of `node:tls`. */
+  #acceptPeer({ request, stream, received }: Upgrade): void {
+    const socket = stream instanceof TlsStream
+      ? stream.handOver(received)
+      : new ConnectionSocket(stream, received);
+    this.#keepUntilClosed(socket, {
+      waitingSinceMs: Infinity,
+      deadlineMs: Infinity,
+      heldBytes: 0,
+      expire: () => {},
+      close: () => {},
+      terminate: () => void socket.destroy(),
+    });
+    this.#webSockets.acceptPeer(request, socket);
+  }
+
+  #keepUntilClosed(socket: Duplex, connection: Connection): void {
+    this.#connections.add(connection);
+    socket.on("close", () => this.#connections.delete(connection));
     // Without a handler, an error would end the process.
     socket.on("error", () => {});
-    return socket;
   }
+}
+
+/** A connection whose request for a WebSocket is accepted. */
+interface Upgrade {
+  readonly request: HttpRequest;
+  readonly stream: ByteStream;
+  /** The bytes after the request. */
+  readonly received: Uint8Array;
 }
 
 /** Descriptors that stay free. */

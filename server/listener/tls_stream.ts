@@ -10,6 +10,7 @@
 // The times are of a server that answers 64 clients of `h2load` with a constant, on two cores of an
 // AMD EPYC.
 
+import { Buffer } from "node:buffer";
 import { nextTick } from "node:process";
 import { Duplex } from "node:stream";
 import { TLSSocket, type TLSSocketOptions } from "node:tls";
@@ -52,6 +53,7 @@ export class TlsStream implements ByteStream {
   /** The bytes that wait for the start of the socket; null after that. */
   #held: Uint8Array[] | null = null;
   #isSecure = false;
+  #isHandedOver = false;
   #isReceiving = false;
   #isEnded = false;
   #isClosed = false;
@@ -137,6 +139,23 @@ export class TlsStream implements ByteStream {
     this.#decrypted.length = 0;
   }
 
+  /**
+   * Returns the socket of `node:tls`, which takes the place of `read` and `write`. Its reader must
+   * listen in the same turn. Closing the socket closes this stream, and the other way round.
+   *
+   * @param received Bytes that were read already, and that the socket gives first.
+   * @throws {Error} if the connection has ended
+   */
+  handOver(received: Uint8Array): Duplex {
+    if (this.#isEnded) throw CLOSED;
+    this.#isHandedOver = true;
+    const socket = this.#socket!.pause().off("data", this.#onDecrypted);
+    const unread = Buffer.concat(this.#decrypted.splice(0)).subarray(this.#readBytes);
+    socket.unshift(Buffer.concat([received, unread]));
+    for (const event of ["resume", "data"]) socket.on(event, () => this.#receive());
+    return socket.resume();
+  }
+
   /** Gives the client's hello to a new socket with the next options, if there are any. */
   #maybeTryNext(): boolean {
     const opening = this.#opening;
@@ -189,10 +208,7 @@ export class TlsStream implements ByteStream {
       this.#isSecure = true;
       this.#wakeUp();
     });
-    socket.on("data", (bytes: Uint8Array) => {
-      this.#decrypted.push(bytes);
-      this.#wakeUp();
-    });
+    socket.on("data", this.#onDecrypted);
     socket.on("end", () => isCurrent() && this.#onEnd());
     // A socket without a server reports a damaged record only as `_tlsError`.
     for (const event of ["error", "_tlsError", "close"]) socket.on(event, onBroken);
@@ -225,12 +241,19 @@ export class TlsStream implements ByteStream {
   }
 
   #awaitMore(): Promise<void> {
+    const woken = new Promise<void>((resolve) => this.#wake = resolve);
     this.#receive();
-    return new Promise((resolve) => this.#wake = resolve);
+    return woken;
+  }
+
+  #isReaderWaiting(): boolean {
+    if (!this.#isHandedOver) return this.#wake !== null;
+    const socket = this.#socket!;
+    return !this.#isEnded && !socket.isPaused() && socket.readableLength === 0;
   }
 
   #receive(): void {
-    if (this.#isReceiving) return;
+    if (this.#isReceiving || !this.#isReaderWaiting()) return;
     this.#isReceiving = true;
     this.#raw.read(this.#buffer.space).then(this.#onReceived).catch(this.#onBroken);
   }
@@ -239,14 +262,18 @@ export class TlsStream implements ByteStream {
     if (sizeBytes === null) {
       return this.#isSecure ? void this.#wire!.push(null) : this.close();
     }
-    this.#isReceiving = false;
     const bytes = this.#buffer.take(sizeBytes);
     this.#remember(bytes);
     (this.#held ?? this.#wire!).push(bytes);
     // The socket has copied the bytes that the wire does not hold for it.
     if (this.#held === null && this.#wire!.readableLength === 0) freeBytes(bytes);
-    // The bytes were no whole record, or one without data.
-    if (this.#wake !== null) this.#receive();
+    this.#isReceiving = false;
+    this.#receive();
+  };
+
+  readonly #onDecrypted = (bytes: Uint8Array): void => {
+    this.#decrypted.push(bytes);
+    this.#wakeUp();
   };
 
   readonly #onBroken = (): void => this.close();

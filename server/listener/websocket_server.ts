@@ -1,9 +1,9 @@
 // Accepts WebSockets. The `ws` package limits their frames, and pings find dead clients.
 
 import type { IncomingMessage } from "node:http";
+import type { Duplex } from "node:stream";
 import { LIMITS } from "@raftkv/core";
-import type { ApiError } from "@raftkv/core/api";
-import { FRAME_BYTES_MAX, PEER_PATH } from "@raftkv/transport";
+import { FRAME_BYTES_MAX } from "@raftkv/transport";
 import { peerSocketOfWs } from "@raftkv/transport/internal";
 // @ts-types="./ws.d.ts"
 import { WebSocket, WebSocketServer as Server } from "ws";
@@ -11,7 +11,6 @@ import type { HttpRequest } from "./message.ts";
 import { type ClientSocket, SUBPROTOCOL } from "./client_socket.ts";
 import type { ConnectionSocket } from "./connection_socket.ts";
 import type { ListenerOptions } from "./options.ts";
-import { upgradeFailure } from "./websocket_upgrade.ts";
 import { repeat } from "../host/clock.ts";
 import type { Clock, Timer } from "../host/host.ts";
 
@@ -31,33 +30,18 @@ export class WebSocketServer {
     this.#clients = serverOf(socketClass, LIMITS.requestBytesMax);
   }
 
-  /** Accepts a request, or returns the reason for which it is refused. */
-  accept(request: HttpRequest, socketOf: () => ConnectionSocket): ApiError | null {
-    const failure = upgradeFailure(request, this.#options.origins);
-    if (failure !== null) return failure;
-    const { path, headers } = request;
-    const isPeer = path === PEER_PATH;
-    const server = isPeer ? this.#peers : this.#clients;
-    const offer = isPeer || !headers.has("sec-websocket-protocol")
-      ? {}
-      : { "sec-websocket-protocol": SUBPROTOCOL };
-    // Of lists, the package gets the item that the node has accepted, and need not read them again.
-    const incoming = {
-      method: "GET",
-      url: path,
-      headers: {
-        "upgrade": "websocket",
-        "sec-websocket-key": headers.get("sec-websocket-key"),
-        "sec-websocket-version": "13",
-        ...offer,
-      },
-    };
-    const socket = socketOf();
-    server.handleUpgrade(incoming as unknown as IncomingMessage, socket, NO_BYTES, (webSocket) => {
-      if (isPeer) {
-        const peer = peerSocketOfWs(webSocket, (onRead) => socket.on("data", onRead));
-        return this.#options.onPeerSocket(peer, request);
-      }
+  /** Answers a peer's request, which has passed `upgradeFailure`. */
+  acceptPeer(request: HttpRequest, socket: Duplex): void {
+    this.#peers.handleUpgrade(incomingOf(request), socket, NO_BYTES, (webSocket) => {
+      const peer = peerSocketOfWs(webSocket, (onRead) => socket.on("data", onRead));
+      this.#options.onPeerSocket(peer, request);
+    });
+  }
+
+  /** Answers a client's request, which has passed `upgradeFailure`. */
+  acceptClient(request: HttpRequest, socket: ConnectionSocket): void {
+    const protocol = request.headers.has("sec-websocket-protocol") ? SUBPROTOCOL : undefined;
+    this.#clients.handleUpgrade(incomingOf(request, protocol), socket, NO_BYTES, (webSocket) => {
       const onControlFrame = ({ length }: Uint8Array) =>
         socket.onControlFrame(CONTROL_HEAD_BYTES + length);
       webSocket.on("message", () => socket.onMessage());
@@ -66,7 +50,6 @@ export class WebSocketServer {
       this.#watchOver(webSocket);
       this.#options.onClientSocket(clientSocketOf(webSocket), request);
     });
-    return null;
   }
 
   /** Stops to watch over the clients. */
@@ -100,6 +83,20 @@ export class WebSocketServer {
       webSocket.ping();
     }
   }
+}
+
+/** Of lists, the package gets the item that the node has accepted, and need not read them again. */
+function incomingOf({ path, headers }: HttpRequest, protocol?: string): IncomingMessage {
+  return {
+    method: "GET",
+    url: path,
+    headers: {
+      "upgrade": "websocket",
+      "sec-websocket-key": headers.get("sec-websocket-key"),
+      "sec-websocket-version": "13",
+      "sec-websocket-protocol": protocol,
+    },
+  } as unknown as IncomingMessage;
 }
 
 /** Wraps an open WebSocket. */

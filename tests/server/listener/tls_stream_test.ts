@@ -1,8 +1,12 @@
-import { assertEquals, assertLess, assertRejects } from "@std/assert";
+import { assertEquals, assertLess, assertRejects, assertThrows } from "@std/assert";
+import { Buffer } from "node:buffer";
+import { once } from "node:events";
+import { setImmediate } from "node:timers/promises";
 import { createSecureContext } from "node:tls";
 import { writeAll } from "../../../server/listener/connection.ts";
 import { type Review, TlsStream } from "../../../server/listener/tls_stream.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
+import { until } from "../../support/harness/until.ts";
 import type { ByteStream } from "../../../server/host/host.ts";
 
 /** Connects a client to a stream that reads at most `pieceBytes` of the connection at a time. */
@@ -15,10 +19,11 @@ async function connected(site: InProcessCluster, pieceBytes: number, review?: Re
     caCerts: [site.read("ca.crt")],
   });
   const accepted = await listener.accept();
-  const counted = { readBytes: 0, isDamaged: false };
+  const counted = { readBytes: 0, isDamaged: false, trailingReads: 0 };
   const raw: ByteStream = {
     read: async (space) => {
       const sizeBytes = await accepted.read(space.subarray(0, pieceBytes));
+      if (sizeBytes === null && counted.trailingReads-- > 0) return await setImmediate(1);
       counted.readBytes += sizeBytes ?? 0;
       if (counted.isDamaged && sizeBytes !== null) space[sizeBytes - 1]! ^= 1;
       return sizeBytes;
@@ -115,4 +120,63 @@ Deno.test("a damaged record ends the connection", async () => {
   await writeAll(client, new Uint8Array(100));
   assertEquals(await stream.read(new Uint8Array(100)), null);
   await assertRejects(() => stream.write(Uint8Array.of(1)), Error, "closed");
+});
+
+Deno.test("a socket that is handed over gives each byte once and in order, with or without pauses", async () => {
+  await using site = new InProcessCluster();
+  for (const [pieceBytes, pauses] of [[7, true], [65_536, true], [65_536, false]] as const) {
+    const { client, stream } = await connected(site, pieceBytes);
+    using _ = client;
+    const sent = crypto.getRandomValues(new Uint8Array(60_000));
+    const sending = writeAll(client, sent).then(() => client.closeWrite());
+    const first = new Uint8Array(100);
+    await stream.read(first);
+    const socket = stream.handOver(first);
+    const received: Uint8Array[] = [];
+    socket.on("data", (bytes) => {
+      received.push(bytes);
+      if (pauses) socket.pause().write(Uint8Array.of(1), () => socket.resume());
+    });
+    await Promise.all([sending, once(socket, "end")]);
+    stream.close();
+    assertEquals(Buffer.concat(received).toHex(), sent.toHex());
+  }
+});
+
+Deno.test("a socket that is handed over takes nothing from its client while it is paused", async () => {
+  await using site = new InProcessCluster();
+  const { client, stream, counted } = await connected(site, Infinity);
+  using _ = client;
+  const socket = stream.handOver(new Uint8Array());
+  let receivedBytes = 0;
+  socket.on("data", ({ length }) => receivedBytes += length).once("data", () => socket.pause());
+  const flood = writeAll(client, new Uint8Array(2 ** 22));
+  for (let round = 0; round < 100; round++) {
+    socket.write(Uint8Array.of(1));
+    await client.read(new Uint8Array(1));
+  }
+  assertLess(counted.readBytes, 2 * 65_536);
+  socket.resume();
+  await Promise.all([flood, until("all bytes", () => receivedBytes === 2 ** 22)]);
+  stream.close();
+});
+
+Deno.test("a socket that is handed over stops reading after the client's last record", async () => {
+  await using site = new InProcessCluster();
+  const { client, stream, counted } = await connected(site, Infinity);
+  using _ = client;
+  const socket = stream.handOver(new Uint8Array());
+  counted.trailingReads = 100;
+  await Promise.all([client.closeWrite(), once(socket, "end")]);
+  for (let round = 0; round < 100; round++) await setImmediate();
+  stream.close();
+  assertLess(90, counted.trailingReads);
+});
+
+Deno.test("a stream that has ended is not handed over, since its socket may report nothing more", async () => {
+  await using site = new InProcessCluster();
+  const { client, stream } = await connected(site, Infinity);
+  using _ = client;
+  stream.close();
+  assertThrows(() => stream.handOver(new Uint8Array()), Error, "closed");
 });
