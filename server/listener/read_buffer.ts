@@ -3,21 +3,21 @@
 import { freeBytes, transientBytes } from "@raftkv/core/internal";
 
 /** Is large only while reads fill it. A connection that has once filled it keeps a medium size. */
-export class ReadBuffer {
-  readonly #copy: (bytes: Uint8Array) => Uint8Array;
+export class ReadBuffer<Result> {
+  readonly #consume: (bytes: Uint8Array) => Result;
   #kept: Uint8Array = new Uint8Array(SMALL_BYTES);
   /** The space for the next read. */
   space: Uint8Array = this.#kept;
 
-  /** @param copy Allocates the result of a read. */
-  constructor(copy: (bytes: Uint8Array) => Uint8Array) {
-    this.#copy = copy;
+  /** @param consume Takes the bytes of a read, and must copy those that it keeps. */
+  constructor(consume: (bytes: Uint8Array) => Result) {
+    this.#consume = consume;
   }
 
-  /** Returns a copy of the bytes of a read. */
-  take(sizeBytes: number): Uint8Array {
+  /** Passes the bytes of a read to the consumer, and returns its result. */
+  take(sizeBytes: number): Result {
     const { space } = this;
-    const bytes = this.#copy(space.subarray(0, sizeBytes));
+    const result = this.#consume(space.subarray(0, sizeBytes));
     if (sizeBytes < space.length) {
       this.space = this.#kept;
       if (space !== this.#kept) freeBytes(space);
@@ -26,7 +26,7 @@ export class ReadBuffer {
     } else if (sizeBytes === MEDIUM_BYTES) {
       this.space = transientBytes(LARGE_BYTES);
     }
-    return bytes;
+    return result;
   }
 }
 

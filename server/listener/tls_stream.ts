@@ -4,7 +4,8 @@
 //
 // - `Deno.listenTls` (4 µs) has no client certificates and no TCP_NODELAY, so a response that
 //   follows another waits 40 ms.
-// - `node:tls` on a socket of `node:net` (10 µs) goes on reading into memory while it is paused.
+// - `node:tls` on a socket of `node:net` (10 µs) goes on reading into memory while it is paused. It
+//   also answers a hello by itself, so the node could not decline an outdated session.
 // - The private handle of `node:tls` (8 µs) may change with any release.
 //
 // The times are of a server that answers 64 clients of `h2load` with a constant, on two cores of an
@@ -14,8 +15,7 @@ import { Buffer } from "node:buffer";
 import { nextTick } from "node:process";
 import { Duplex } from "node:stream";
 import { TLSSocket, type TLSSocketOptions } from "node:tls";
-import { ByteSlab, ByteWriter } from "@raftkv/core/codec";
-import { freeBytes } from "@raftkv/core/internal";
+import { ByteWriter } from "@raftkv/core/codec";
 import { end, writeAll } from "./connection.ts";
 import { ReadBuffer } from "./read_buffer.ts";
 import type { ByteStream } from "../host/host.ts";
@@ -41,7 +41,7 @@ export class TlsStream implements ByteStream {
   readonly #raw: ByteStream;
   /** The encrypted bytes as `node:tls` takes and gives them. */
   #wire: Duplex | null = null;
-  readonly #buffer = new ReadBuffer((bytes) => records.copy(bytes));
+  readonly #buffer = new ReadBuffer((bytes) => this.#decrypt(bytes));
   readonly #decrypted: Uint8Array[] = [];
   /** The part of the first of them that was read. */
   #readBytes = 0;
@@ -262,14 +262,20 @@ export class TlsStream implements ByteStream {
     if (sizeBytes === null) {
       return this.#isSecure ? void this.#wire!.push(null) : this.close();
     }
-    const bytes = this.#buffer.take(sizeBytes);
-    this.#remember(bytes);
-    (this.#held ?? this.#wire!).push(bytes);
-    // The socket has copied the bytes that the wire does not hold for it.
-    if (this.#held === null && this.#wire!.readableLength === 0) freeBytes(bytes);
+    this.#buffer.take(sizeBytes);
     this.#isReceiving = false;
     this.#receive();
   };
+
+  /** Gives the socket the bytes of a read, which the next read overwrites. */
+  #decrypt(bytes: Uint8Array): void {
+    this.#remember(bytes);
+    const wire = this.#wire!;
+    const isTakenAtOnce = this.#isSecure && wire.readableFlowing && wire.readableLength === 0;
+    // The socket copies what it takes. `push` would also spend a tick on asking for more.
+    if (isTakenAtOnce) wire.emit("data", bytes);
+    else (this.#held ?? wire).push(bytes.slice());
+  }
 
   readonly #onDecrypted = (bytes: Uint8Array): void => {
     this.#decrypted.push(bytes);
@@ -308,6 +314,3 @@ const HANDSHAKE_FAILURE = Uint8Array.of(21, 3, 3, 0, 2, 2, 40);
 const HELLO_BYTES_MAX = 65_536;
 
 const CLOSED = new Error("The connection is closed");
-
-/** The memory of received records until they are decrypted. */
-const records = new ByteSlab();
