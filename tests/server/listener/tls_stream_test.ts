@@ -180,3 +180,23 @@ Deno.test("a stream that has ended is not handed over, since its socket may repo
   stream.close();
   assertThrows(() => stream.handOver(new Uint8Array()), Error, "closed");
 });
+
+Deno.test("a socket that is handed over reads on after bytes that arrived during a pause", async () => {
+  await using site = new InProcessCluster();
+  const { client, stream, counted } = await connected(site, Infinity);
+  using _ = client;
+  const received: number[] = [];
+  const socket = stream.handOver(Uint8Array.of(1)).on("data", (bytes) => received.push(...bytes));
+  socket.pause();
+  await setImmediate();
+  await once(socket.resume(), "data");
+  socket.pause();
+  counted.readBytes = 0;
+  await client.write(Uint8Array.of(2));
+  await until("the read", () => counted.readBytes > 0);
+  socket.resume();
+  await client.write(Uint8Array.of(3));
+  await until("all bytes", () => received.length === 3);
+  stream.close();
+  assertEquals(received, [1, 2, 3]);
+});
