@@ -126,8 +126,8 @@ export class TlsStream implements ByteStream {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#opening = null;
-    this.#socket?.destroy();
-    this.#wire?.destroy();
+    // The runtime never frees a socket that is destroyed before its start.
+    if (this.#held === null) this.#destroySocket();
     end(this.#raw);
     this.#failWrite(CLOSED);
     this.#onEnd();
@@ -169,9 +169,15 @@ export class TlsStream implements ByteStream {
     nextTick(() => {
       if (wire !== this.#wire) return;
       this.#held = null;
+      if (this.#isClosed) return this.#destroySocket();
       for (const bytes of held) wire.push(bytes);
     });
     return true;
+  }
+
+  #destroySocket(): void {
+    this.#socket?.destroy();
+    this.#wire?.destroy();
   }
 
   /** Creates the socket, and returns its wire. A socket that was replaced has no further effect. */

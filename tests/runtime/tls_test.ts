@@ -150,6 +150,24 @@ Deno.test("a hello that fails during the start of a socket of node:tls ends the 
   });
 });
 
+Deno.test("a socket of node:tls that is destroyed before its start is never freed", async () => {
+  const script = `
+    import { PassThrough } from "node:stream";
+    import { setImmediate } from "node:timers/promises";
+    import { createSecureContext, TLSSocket } from "node:tls";
+    const options = { secureContext: createSecureContext(${
+    JSON.stringify(SERVER)
+  }), isServer: true };
+    const open = () => new WeakRef(new TLSSocket(new PassThrough(), options).destroy());
+    const sockets = Array.from({ length: 10 }, open);
+    for (let round = 0; round < 10; round++) await setImmediate().then(() => gc());
+    console.log(sockets.every((socket) => socket.deref() !== undefined));`;
+  const isKept = await resultOfScript(script, { flags: ["--v8-flags=--expose-gc"] });
+  assertFault(isKept === true, {
+    "server/listener/tls_stream.ts": "close can destroy the socket at once",
+  });
+});
+
 Deno.test("a server of node:tls sends the CAs of its clients after its own chain", async () => {
   await using server = new Server({ ca: createAuthority().cert });
   const { client } = await server.connect({ rejectUnauthorized: false });

@@ -7,6 +7,8 @@ import { writeAll } from "../../../server/listener/connection.ts";
 import { type Review, TlsStream } from "../../../server/listener/tls_stream.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
+import { HEAP_MEASURING_FLAGS } from "../../support/heap.ts";
+import { runOrThrow } from "../../../tools/run.ts";
 import type { ByteStream } from "../../../server/host/host.ts";
 
 /** Connects a client to a stream that reads at most `pieceBytes` of the connection at a time. */
@@ -199,4 +201,18 @@ Deno.test("a socket that is handed over reads on after bytes that arrived during
   await until("all bytes", () => received.length === 3);
   stream.close();
   assertEquals(received, [1, 2, 3]);
+});
+
+Deno.test("a client that leaves before its handshake starts leaves nothing in memory", async () => {
+  await using site = new InProcessCluster();
+  const script = new URL("./abandoned_handshakes.ts", import.meta.url).href;
+  const args = [
+    "run",
+    "-A",
+    HEAP_MEASURING_FLAGS,
+    script,
+    site.path("n1.crt"),
+    site.path("n1.key"),
+  ];
+  assertEquals((await runOrThrow(Deno.execPath(), args)).trim(), "0");
 });
