@@ -1,7 +1,6 @@
 // RaftKV, its last release, etcd and Redis side by side, on this machine, in one run: `deno task bench`.
 
 import { parseArgs } from "@std/cli/parse-args";
-import { run } from "../tools/run.ts";
 import { InProcessCluster } from "../tests/support/harness/in_process_cluster.ts";
 import { TemporaryDirectory } from "../tests/support/harness/temporary_directory.ts";
 import { applicationRows, CHECK_SHAPES, SHAPES } from "./compare/applications.ts";
@@ -11,6 +10,7 @@ import { commandRows } from "./compare/commands.ts";
 import { CLIENT_WORKS, etcdApiRows, kubernetesWorks } from "./compare/etcd_api.ts";
 import { idleRows } from "./compare/idle.ts";
 import { ETCD, startEtcd } from "./compare/etcd_system.ts";
+import { versionOf } from "./compare/program_version.ts";
 import { startRaftKv } from "./compare/raftkv_system.ts";
 import { startRedis } from "./compare/redis_system.ts";
 import { APPLICATIONS, DEPLOYED, KUBERNETES, PLAIN, type Setup, SETUPS } from "./compare/setup.ts";
@@ -195,17 +195,6 @@ async function otherSystems(): Promise<Record<string, string>> {
     else versions[name] = version;
   }
   return versions;
-}
-
-/** Returns the version that a program reports, or null if it is not installed. */
-async function versionOf(program: string): Promise<string | null> {
-  try {
-    const { stdout } = await run(program, ["--version"]);
-    return /\d+(\.\d+)+/.exec(stdout)?.[0] ?? "unknown";
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return null;
-    throw error;
-  }
 }
 
 function scaleOf(base: Scale): Scale {

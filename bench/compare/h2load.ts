@@ -45,6 +45,18 @@ export async function connectionRate(url: string, request: RepeatedRequest): Pro
 
 const CONNECTIONS = 250;
 
+/**
+ * Sends a request a number of times, one after the other. The node may take a second for each.
+ *
+ * @throws if one fails
+ */
+export async function repeat(
+  url: string,
+  { request, count }: { readonly request: RepeatedRequest; readonly count: number },
+): Promise<void> {
+  await run(url, { request, flags: ["-n", `${count}`, "-c", "1"], seconds: count });
+}
+
 async function run(
   url: string,
   { request, flags, seconds }: {

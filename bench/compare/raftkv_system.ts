@@ -79,7 +79,7 @@ export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
     await runOrThrow(Deno.execPath(), [...RUN, this.path(BUNDLE), "--version"]);
     await super.startNodes();
     const leader = await this.#electMiddleNode();
-    if (isSecure) await this.#useTokenOf(leader);
+    if (isSecure) this.#client.token = await createToken(this.#admin, leader.url);
     if (hasClientCertificates) await this.#bindCertificate(leader);
   }
 
@@ -94,17 +94,6 @@ export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
       if (leader.id === id) return leader;
       await this.#admin.call(`${leader.url}/cluster/leader`, "POST", { member: id });
     });
-  }
-
-  /** Creates the token of the loads. */
-  async #useTokenOf({ url }: RaftKvNode): Promise<void> {
-    await this.#admin.call(`${url}/v1/roles/bench`, "PUT", { read: [""], write: [""] });
-    const request = { name: "bench", roles: ["bench"] };
-    const created = await until(
-      "a token",
-      () => this.#admin.call(`${url}/v1/tokens`, "POST", request),
-    );
-    this.#client.token = JSON.parse(created).token;
   }
 
   /** Gives the site's client certificate the role of the loads. */
@@ -127,11 +116,14 @@ export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
   async load(load: Load): Promise<LoadResult> {
     const { url } = await this.leader();
     if (load.inFlight > 1) return await socketLoop(() => this.#client.openSocket(url), load);
-    return await closedLoop(url, { ...load, request: this.#requestOf(load) });
+    return await closedLoop(url, { ...load, request: kvRequestOf(load, this.token) });
   }
 
   async connect(): Promise<number> {
-    return await connectionRate((await this.leader()).url, this.#requestOf({ operation: "get" }));
+    return await connectionRate(
+      (await this.leader()).url,
+      kvRequestOf({ operation: "get" }, this.token),
+    );
   }
 
   async notify(watches: number): Promise<number> {
@@ -181,21 +173,32 @@ export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
     ];
     return new RaftKvNode(place, { args, client: this.#client });
   }
+}
 
-  #requestOf({ operation, isHttp2 }: Pick<Load, "operation" | "isHttp2">): RepeatedRequest {
-    const { token } = this.#client;
-    const body = operation === "put" ? JSON.stringify({ value: VALUE }) : "";
-    return {
-      path: `/v1/kv/${keyOf(1)}`,
-      body: new TextEncoder().encode(body),
-      headers: [
-        `:method: ${operation.toUpperCase()}`,
-        ...token === undefined ? [] : [`authorization: Bearer ${token}`],
-      ],
-      isHttp1: isHttp2 !== true,
-      responseBytesMin: operation === "put" ? 0 : VALUE.length,
-    };
-  }
+/** Creates the token of the loads, which may read and write all keys. */
+export async function createToken(admin: HttpClient, url: string): Promise<string> {
+  await admin.call(`${url}/v1/roles/bench`, "PUT", { read: [""], write: [""] });
+  const request = { name: "bench", roles: ["bench"] };
+  const created = await until("a token", () => admin.call(`${url}/v1/tokens`, "POST", request));
+  return JSON.parse(created).token;
+}
+
+/** Returns the request of a load, with a bearer token if one is given. */
+export function kvRequestOf(
+  { operation, isHttp2 }: Pick<Load, "operation" | "isHttp2">,
+  token: string | undefined,
+): RepeatedRequest {
+  const body = operation === "put" ? JSON.stringify({ value: VALUE }) : "";
+  return {
+    path: `/v1/kv/${keyOf(1)}`,
+    body: new TextEncoder().encode(body),
+    headers: [
+      `:method: ${operation.toUpperCase()}`,
+      ...token === undefined ? [] : [`authorization: Bearer ${token}`],
+    ],
+    isHttp1: isHttp2 !== true,
+    responseBytesMin: operation === "put" ? 0 : VALUE.length,
+  };
 }
 
 class RaftKvNode extends NodeProcess implements SystemNode {

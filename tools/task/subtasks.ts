@@ -79,6 +79,7 @@ export const SUBTASKS = {
       "run -A bench/compare.ts --setup etcd",
     ],
     watches: ["Compare the cost of watches with etcd's", "run -A bench/watches.ts"],
+    instructions: ["Count the instructions of a put and a get", "run -A bench/instructions.ts"],
     profile: ["Show where a leader under load spends its time", "run -A bench/profile.ts"],
     failover: [
       "Measure the pause of a Deno KV program when the leader is killed",
