@@ -6,10 +6,10 @@ import { writeBundle } from "../tools/bundle/main.ts";
 import { readFlags, usageError } from "../tools/usage_error.ts";
 import { parseInteger } from "../tools/whole_number.ts";
 import { buildCommit, hasCommit, LAST_RELEASE } from "./compare/baseline.ts";
-import { repeat } from "./compare/h2load.ts";
+import { repeat, type RepeatedRequest } from "./compare/h2load.ts";
 import { versionOf } from "./compare/program_version.ts";
 import { kvRequestOf } from "./compare/raftkv_system.ts";
-import { type Count, countTable, formatCount } from "./instructions/count_table.ts";
+import { type Count, countTable, formatCount, isConfirmed } from "./instructions/count_table.ts";
 import {
   COUNTED_SETUPS,
   CountedCluster,
@@ -23,7 +23,6 @@ const ROUND_REQUESTS = 300;
 const WARM_UP_REQUESTS = 1_000;
 /** Each operation undoes some optimizations of the other, so they warm up in turns. */
 const WARM_UP_TURNS = 2;
-const PRIMING_REQUESTS = 30;
 /** The Debian package of each program that the count needs. */
 const PACKAGES = { valgrind: "valgrind", vgdb: "valgrind", h2load: "nghttp2-client" };
 
@@ -38,8 +37,10 @@ Usage: deno task ${TASK} [--commit C] [--baseline C | --alone] [--setup NAME] [-
   --rounds N    rounds of ${ROUND_REQUESTS} requests, of which the lowest counts (${ROUNDS})
 
 One client calls the leader over HTTP/1.1 with TLS and a token, for a value of 256 bytes. The count
-is that of a node's main thread, without the kernel and without V8's top tier. Confirm a gain with
-deno task bench check. It needs Linux and two programs: apt-get install valgrind nghttp2-client`;
+is that of a node's main thread, without the kernel, V8's top tier and full garbage collections.
+Confirm a gain with deno task bench check.
+
+It needs Linux and two programs: apt-get install valgrind nghttp2-client`;
 
 const flags = parseArgs(Deno.args, {
   boolean: ["alone", "help"],
@@ -85,6 +86,9 @@ async function bench(): Promise<void> {
     for (const build of builds) counts.push(...await count(setup, { build, rounds }));
   }
   console.log(countTable(counts));
+  for (const { build, work } of counts.filter((count) => !isConfirmed(count.rounds))) {
+    console.error(`${build}, ${work}: No other round is close to the lowest, so try more --rounds`);
+  }
 }
 
 async function requirePrograms(): Promise<void> {
@@ -115,14 +119,12 @@ async function count(
   const token = await cluster.prepare();
   const term = await cluster.term();
   const send = (operation: "put" | "get", count: number) =>
-    repeat(url, { request: kvRequestOf({ operation }, token), count });
+    repeat(url, { request: patient(kvRequestOf({ operation }, token)), count });
   onStep("warming up");
-  await prime(url, token);
   for (let turn = 0; turn < WARM_UP_TURNS; turn++) {
     for (const operation of OPERATIONS) await send(operation, WARM_UP_REQUESTS);
   }
   const callgrind = await cluster.instrument();
-  await prime(url, token);
   const figures = { put: [] as number[], get: [] as number[] };
   // In turns, so that one spell of background work cannot spoil all rounds of an operation.
   for (let round = 1; round <= rounds; round++) {
@@ -140,13 +142,9 @@ async function count(
   }));
 }
 
-/** Sends patient requests. Valgrind takes seconds to translate their code, and again with counters. */
-async function prime(url: string, token: string): Promise<void> {
-  for (const operation of OPERATIONS) {
-    const request = kvRequestOf({ operation }, token);
-    const path = `${request.path}?timeout=60000`;
-    await repeat(url, { request: { ...request, path }, count: PRIMING_REQUESTS });
-  }
+/** Returns a request with a long timeout: Valgrind takes seconds to translate code that is new to it. */
+function patient(request: RepeatedRequest): RepeatedRequest {
+  return { ...request, path: `${request.path}?timeout=60000` };
 }
 
 function report(what: string): void {

@@ -23,6 +23,12 @@ export function countTable(counts: readonly Count[]): string {
     .map((cells) => `| ${cells.join(" | ")} |`).join("\n");
 }
 
+/** Whether another round comes within 3% of the lowest. Otherwise the true count may be lower still. */
+export function isConfirmed(rounds: readonly number[]): boolean {
+  const lowest = Math.min(...rounds);
+  return rounds.filter((round) => round <= 1.03 * lowest).length > 1;
+}
+
 /** Rounds a count to hundreds. */
 export function formatCount(count: number): string {
   return (100 * Math.round(count / 100)).toLocaleString("en");

@@ -22,28 +22,32 @@ export interface CountedSetup {
   readonly absentId?: string;
 }
 
-/** All setups. The node with the middle id dials one peer and accepts the other. */
+/** All setups. */
 export const COUNTED_SETUPS: readonly CountedSetup[] = [
   { name: "single", size: 1, leaderId: "n1", countedId: "n1" },
+  // The node with the middle id dials one peer and accepts the other.
   { name: "leader", size: 3, leaderId: "n2", countedId: "n2" },
   // Beside a fast follower, the slow one would fall behind and get its entries in batches of any size.
-  { name: "follower", size: 3, leaderId: "n1", countedId: "n2", absentId: "n3" },
+  // It has the highest id, or it would keep dialing the absent one.
+  { name: "follower", size: 3, leaderId: "n1", countedId: "n3", absentId: "n2" },
 ];
 
 /** V8 compiles and collects at the same points of each run, and without its top tier, which settles late. */
 const V8_FLAGS = [
   "--single-threaded",
   "--no-turbofan",
-  "--no-memory-reducer",
   "--random-seed=1",
   "--min-semi-space-size=8",
   "--max-semi-space-size=8",
+  // A full collection would spoil its round, and stall the node until its links break.
+  "--no-memory-reducer",
+  "--initial-old-space-size=512",
 ];
 
 /** Heartbeats are rare, since their number in a round depends on the speed of the machine. */
 const HEARTBEAT_MS = 2_500;
 /** Only the intended leader campaigns. Its timeout outlasts the pauses of a node under callgrind. */
-const ELECTION_TIMEOUT_MS = { leader: 15_000, follower: 240_000 };
+const ELECTION_TIMEOUT_MS = { leader: 30_000, follower: 240_000 };
 const START_MS_MAX = 300_000;
 
 /** The nodes of one setup and one build. */

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertThrows } from "@std/assert";
 import { parseDump } from "../../bench/instructions/callgrind.ts";
-import { countTable } from "../../bench/instructions/count_table.ts";
+import { countTable, isConfirmed } from "../../bench/instructions/count_table.ts";
 
 Deno.test("A dump gives its summary, and is refused if it counts nothing", () => {
   assertEquals(parseDump("events: Ir\nsummary: 5300000000\n\nfn=(1) main\n0 12\n"), 5_300_000_000);
@@ -29,4 +29,8 @@ Deno.test("The table compares the lowest rounds of two builds", () => {
 Deno.test("The table of one build shows no change", () => {
   const table = countTable([{ work: "put", build: "new", rounds: [1_000] }]);
   assertEquals(table, "| Instructions | new |\n| - | -: |\n| put | 1,000 |");
+});
+
+Deno.test("Only a second round close to the lowest confirms it", () => {
+  assertEquals([[200, 102, 100], [110, 110, 100], [100]].map(isConfirmed), [true, false, false]);
 });
