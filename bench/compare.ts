@@ -1,4 +1,4 @@
-// RaftKV, its last release, etcd and Redis side by side, on this machine, in one run: `deno task bench`.
+// RaftKV, etcd and Redis side by side, on this machine, in one run: `deno task bench`.
 
 import { parseArgs } from "@std/cli/parse-args";
 import { InProcessCluster } from "../tests/support/harness/in_process_cluster.ts";
@@ -19,8 +19,7 @@ import { type Row, standingTo, tableOf } from "./compare/table.ts";
 import { readFlags, usageError } from "../tools/usage_error.ts";
 import { parseInteger } from "../tools/whole_number.ts";
 
-const HELP =
-  `RaftKV, an earlier commit, etcd and Redis side by side: three processes each, in one run
+const HELP = `RaftKV, etcd and Redis side by side: three processes each, in one run
 
 Usage: deno task bench compare [--check | --short] [--baseline COMMIT] [--alone] [--setup NAME]
                                [--outages | --stores] [--rounds N] [--seconds N] [--kills N]
@@ -29,8 +28,8 @@ Usage: deno task bench compare [--check | --short] [--baseline COMMIT] [--alone]
   --check       whether the working tree is slower than the baseline, in five minutes: the table
                 of applications, without etcd. It exits with 1 if a row is behind
   --short       one round of a second, two kills, no large store: to see that it works
-  --baseline C  the commit to compare with (${LAST_RELEASE}, the last release)
-  --alone       leave etcd and Redis out, and the baseline unless it is given
+  --baseline C  a commit to compare with; for --check, the last release (${LAST_RELEASE})
+  --alone       leave etcd and Redis out
   --setup NAME  only one table: applications, deployed (TLS and tokens), plain, distant (deployed,
                 and 1 ms from node to node), idle, memory, large, commands, etcd (its API) or
                 kubernetes
@@ -182,11 +181,9 @@ async function bench(): Promise<number> {
 async function otherSystems(): Promise<Record<string, string>> {
   const versions: Record<string, string> = {};
   const commit = flags.baseline ?? LAST_RELEASE;
-  const isRequired = flags.check || flags.baseline !== undefined;
-  if (isRequired || !flags.alone) {
+  if (flags.check || flags.baseline !== undefined) {
     if (await hasCommit(commit)) versions.baseline = commit;
-    else if (isRequired) usageError(TASK, `Cannot find the commit ${commit} in the Git history`);
-    else console.error(`Without a baseline: the Git history lacks ${commit}`);
+    else usageError(TASK, `Cannot find the commit ${commit} in the Git history`);
   }
   if (flags.alone || flags.check) return versions;
   for (const [name, program] of [["etcd", ETCD], ["redis", "redis-server"]] as const) {

@@ -18,7 +18,7 @@ import {
 
 const TASK = "bench instructions";
 const OPERATIONS = ["put", "get"] as const;
-const ROUNDS = 5;
+const ROUNDS = 8;
 const ROUND_REQUESTS = 300;
 const WARM_UP_REQUESTS = 1_000;
 /** Each operation undoes some optimizations of the other, so they warm up in turns. */
