@@ -1,0 +1,17 @@
+import { assertEquals } from "@std/assert";
+import { restMsAfter } from "@raftkv/storage/internal";
+import { createSnapshotPause } from "../../../server/node/snapshot_pause.ts";
+import { hostWithClock } from "../../support/host.ts";
+
+Deno.test("short slices of a snapshot share one rest, which is as long as theirs together", async () => {
+  const rests: number[] = [];
+  const pause = createSnapshotPause(hostWithClock({
+    setTimer(delayMs, ring) {
+      rests.push(delayMs);
+      ring();
+      return { cancel() {}, keepAlive() {} };
+    },
+  }));
+  for (const workedMs of [0.5, 0.5, 0, 0.5, 0, 3, 0.5]) await pause(workedMs);
+  assertEquals(rests, [restMsAfter(1.5), restMsAfter(3)]);
+});
