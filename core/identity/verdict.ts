@@ -1,16 +1,19 @@
 // Why a node stops itself. The facts that it learns go into `judge`, and a verdict comes out:
 //
 //   continue  The facts prove nothing against the node.
-//   wait      An empty node must not found a store, and asks again.
-//   exit      The node ends, or does not start.
-//   fence     The node marks its directory and ends, since its next start may not get the proof.
+//   wait      An empty node must not found a store. It waits for a silent member, or for a new id.
+//   exit      The node ends: it is no member, runs twice, lists another cluster, or has failed.
+//   fence     It has lost its data or holds wrong data. It marks its directory before it ends, since
+//             its next start may not get the proof.
 //
 // Only a proof stops a node, and a missing fact proves nothing. No verdict deletes a file. A store
 // that an operator has restored or recovered differs from its predecessor on purpose, and never
 // yields to it. mod.ts has the evidence that tells two stores apart.
 //
-// server/membership/ gathers the facts. A verdict to stop becomes an error in its stop_errors.ts.
-// A start rejects with that error, and a running node ends in `Node.#stopItself`.
+// Most facts come from server/membership/. Those of peers pass `SecondStoreGuard`, and the replica
+// throws its own (../raft/errors.ts). A verdict to stop becomes an error in
+// server/membership/stop_errors.ts. A start rejects with it, and a running node ends in
+// `Node.#stopItself`. A start also refuses files that it cannot use: see server/node/start_node.ts.
 
 import type { Configuration, Member } from "../raft/configuration.ts";
 import { ContentsOutvotedError, LogSetBackError } from "../raft/errors.ts";
@@ -88,9 +91,13 @@ interface FencedByWitness {
 
 type ExitReason =
   | Extract<Facts, { kind: "earlier_process" | "removed" | "fence_marker" | "failure" }>
+  /** A quorum knows the node by another directory. */
   | { kind: "other_directory" }
+  /** A process with its id and directory runs at its URL. */
   | { kind: "url_in_use"; url: string }
+  /** It is empty, and a listed member leads a cluster that does not know it. */
   | { kind: "other_leader"; leader: Leader }
+  /** It has run alone, and the cluster in its settings exists beside it. */
   | { kind: "listed_cluster_exists"; own: ListedNode; member: Member };
 
 /** The reason why a node must not serve from its directory. */

@@ -47,7 +47,7 @@ export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
   });
 }
 
-/** Calls `ring` after each interval, until the result is cancelled. */
+/** Calls `ring` after each interval, as `nextRoundMs` shifts it, until the result is cancelled. */
 export function repeat(clock: Clock, intervalMs: number, ring: () => void): Pick<Timer, "cancel"> {
   const onTimer = () => {
     timer = clock.setTimer(nextRoundMs(clock, intervalMs), onTimer);

@@ -8,7 +8,7 @@ export interface NodePart {
   readonly onTurn?: (nowMs: number) => void;
   /**
    * Follows a turn that has changed the node's standing (see `Standing`). For housekeeping, it also
-   * follows a turn several times a second, in every role and without a leader.
+   * follows a turn every 250 to 750 ms, in every role and without a leader.
    */
   readonly review?: (nowMs: number) => void;
   /** Whether `review` also follows each turn that has applied entries. */
@@ -29,7 +29,7 @@ export interface Turn {
   readonly isChanged: boolean;
 }
 
-/** The shortest time between two reviews that only time causes. */
+/** The shortest time between two reviews that only time causes. The loop's `IDLE_MS_MAX` adds to it. */
 const REVIEW_MS = 250;
 
 /** Runs the phases. */
