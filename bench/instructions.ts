@@ -38,7 +38,8 @@ Usage: deno task ${TASK} [--commit C] [--baseline C | --alone] [--setup NAME] [-
 
 One client calls the leader over HTTP/1.1 with TLS and a token, for a value of 256 bytes. The count
 is that of a node's main thread, without the kernel, V8's top tier and full garbage collections.
-Confirm a gain with deno task bench check.
+Run it on an idle machine: the slower a round, the more work of timers it includes. Confirm a gain
+with deno task bench check.
 
 It needs Linux and two programs: apt-get install valgrind nghttp2-client`;
 
