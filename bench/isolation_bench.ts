@@ -11,7 +11,8 @@
 // Flags: `--keys 1000000`, `--seconds 0.5` for each load, `--filter REGEXP` for the names of the loads,
 // `--memory-mib 4096` for each node. The exit code is 1 after an election, a peak above the bound, a
 // response that its load does not expect, or a wait of 100 ms in a load with a turn of over 50 ms. A load
-// whose request is one atomic change of many keys may have such a turn.
+// whose request is one atomic change of many keys may have such a turn. Requests without a token, and
+// locks through etcd's gateway, can exceed the 50 ms by about 5.
 
 import { parseArgs } from "@std/cli/parse-args";
 import { allowanceWithin, residentBytesMaxOf } from "../server/config/memory_limits.ts";

@@ -1,6 +1,9 @@
 // Redis from Debian's packages: a primary with two replicas, each of which syncs its log before it
 // answers, and three Sentinels for failover. A write counts once WAIT has confirmed it on all running
 // replicas.
+//
+// Its guarantees are weaker than those of the other systems. WAIT does not make it strongly consistent
+// (https://redis.io/docs/latest/commands/wait/), and a primary reads without a check that it still is one.
 
 import type { Place } from "../../tests/support/harness/network.ts";
 import { NodeProcess } from "../../tests/support/harness/node_process.ts";
