@@ -61,6 +61,7 @@ export {
   continuesMembership,
   isFromSelf,
   isRestored,
+  memberIn,
   type NodeView,
   rosterOf,
 } from "./roster.ts";

@@ -82,7 +82,11 @@ export function rosterOf({ clusterId, self, members }: NodeView): Roster {
 }
 
 function hasMet(roster: Roster, peer: Roster): boolean {
-  const directoryIn = ({ members }: Roster) =>
-    members.find(({ id }) => id === peer.nodeId)?.incarnation;
-  return compareIds(directoryIn(roster), directoryIn(peer)) === "same";
+  const known = memberIn(roster, peer.nodeId)?.incarnation;
+  return compareIds(known, memberIn(peer, peer.nodeId)?.incarnation) === "same";
+}
+
+/** Returns the member with an id in a roster, a list or a configuration. */
+export function memberIn({ members }: Pick<Roster, "members">, id: string): Member | undefined {
+  return members.find((member) => member.id === id);
 }

@@ -27,7 +27,14 @@ import {
   type MemberDirectory,
   type Relation,
 } from "./relation.ts";
-import { areTwoStores, isFromSelf, isRestored, type Roster, type RosterAnswer } from "./roster.ts";
+import {
+  areTwoStores,
+  isFromSelf,
+  isRestored,
+  memberIn,
+  type Roster,
+  type RosterAnswer,
+} from "./roster.ts";
 
 /** The facts that a node has learned. `own` describes the node itself. */
 export type Facts =
@@ -410,8 +417,4 @@ function judgeFailure({ error }: FactsOf<"failure">): Stop {
   }
   // The others include a leader with another history, a broken invariant and a failed write.
   return exit({ kind: "failure", error });
-}
-
-function memberIn({ members }: Pick<Roster, "members">, id: string): Member | undefined {
-  return members.find((member) => member.id === id);
 }

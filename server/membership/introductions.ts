@@ -8,11 +8,11 @@ import type { Transport } from "@raftkv/core";
 import {
   areTwoStores,
   continuesMembership,
+  memberIn,
   type NodeView,
   rosterOf,
 } from "@raftkv/core/identity/internal";
 import {
-  type Configuration,
   indexBefore,
   isUpToDate,
   isVoter,
@@ -107,7 +107,7 @@ export class Introductions implements IntroductionRounds {
     }
     if (isNodeUrl(sender.url)) this.#options.connections.addUrl({ id, url: sender.url });
     if (!isBehind(replica, position) || !continuesMembership(peer, this.#own)) return;
-    const { url } = members.find((member) => member.id === id)!;
+    const { url } = memberIn(peer, id)!;
     const member = { id, url, ...directory };
     this.#admitted.delete(id);
     this.#admitted.set(id, { member, position });
@@ -195,10 +195,6 @@ function knownPositionOf(replica: Replica<unknown>): LogPosition {
 function positionAt(replica: Replica<unknown>, index: LogIndex): LogPosition {
   const term = replica.termAt(index);
   return term === null ? POSITION_ZERO : { index, term };
-}
-
-function memberIn({ members }: Configuration, id: NodeId): Member | undefined {
-  return members.find((member) => member.id === id);
 }
 
 function isNodeUrl(text: string): boolean {
