@@ -39,6 +39,20 @@ const KEYS = keymap.of([
   ...defaultKeymap,
 ]);
 
+/**
+ * Replaces a selection with the typed text, as CodeMirror does with pasted text. Chromium would keep
+ * the colours of the selection in inline styles, which the content policy forbids.
+ */
+const TYPING_OVER_SELECTION = EditorView.domEventHandlers({
+  beforeinput({ inputType, data, cancelable }, view) {
+    const isTyped = inputType === "insertText" && data !== null && cancelable;
+    if (!isTyped || view.state.selection.main.empty) return false;
+    const change = view.state.replaceSelection(data);
+    view.dispatch(change, { userEvent: "input.type", scrollIntoView: true });
+    return true;
+  },
+});
+
 /** Creates an empty editor that fills an element. */
 export function createEditor(
   host: HTMLElement,
@@ -61,7 +75,7 @@ export function createEditor(
 
   const fixed: Extension = [
     [lineNumbers(), highlightSpecialChars(), history(), bracketMatching(), search({ top: true })],
-    [EditorView.lineWrapping, KEYS, MISTAKE_MARK, THEME],
+    [EditorView.lineWrapping, KEYS, TYPING_OVER_SELECTION, MISTAKE_MARK, THEME],
     EditorView.contentAttributes.of({ "aria-label": label, tabindex: "0" }),
     EditorView.updateListener.of(({ docChanged, state }) => {
       if (!docChanged) return;

@@ -98,6 +98,22 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assertEquals(await save(scene, "mixed"), "\ufeffa x\r\nb\nz\r\n\t\r\nc\r\nd\r\ne");
   },
 
+  async "typing replaces a selection within the content security policy"(scene) {
+    const { page } = scene;
+    const cases = [
+      ["coloured", "ArrowDown End ArrowLeft Shift+Home 1 2", DOCUMENT.replace('"item 0"', "12")],
+      ["lines", "End Shift+ArrowDown x", DOCUMENT.replace("\n ", "x")],
+      ["all", "Control+a x y", "xy"],
+      ["undone", "Control+a x Control+z", DOCUMENT],
+    ] as const;
+    for (const [key, keys, expected] of cases) {
+      await edit(scene, key, DOCUMENT);
+      await press(page, keys);
+      assertEquals(await save(scene, key), expected);
+    }
+    assertEquals(page.errors, []);
+  },
+
   async "a text keeps its layout through an edit in the form JSON"(scene) {
     const { page } = scene;
     await edit(scene, "layout", '{\r\n\t"a": [1,2]\r\n}\r\n');
