@@ -92,8 +92,11 @@ export class BrowserPage implements AsyncDisposable {
   }
 
   /** Waits for the field with this name, and replaces its value. */
-  fill(name: string, value: string): Promise<void> {
-    return this.#control(name).fill(value);
+  async fill(name: string, value: string): Promise<void> {
+    const field = this.#control(name);
+    // Playwright selects by a script, which the editor may notice only after the text has arrived.
+    await field.press("ControlOrMeta+a");
+    await field.fill(value);
   }
 
   /** Waits for the list with this name, and selects a value. */
