@@ -4,13 +4,13 @@ import { parseArgs } from "@std/cli/parse-args";
 import { InProcessCluster } from "../tests/support/harness/in_process_cluster.ts";
 import { TemporaryDirectory } from "../tests/support/harness/temporary_directory.ts";
 import { applicationRows, CHECK_SHAPES, SHAPES } from "./compare/applications.ts";
-import { buildCommit, hasCommit, LAST_RELEASE } from "./compare/baseline.ts";
+import { buildCommit, LAST_RELEASE } from "./compare/baseline.ts";
 import { largeStoreRows } from "./compare/bulk.ts";
 import { commandRows } from "./compare/commands.ts";
 import { CLIENT_WORKS, etcdApiRows, kubernetesWorks } from "./compare/etcd_api.ts";
 import { idleRows } from "./compare/idle.ts";
 import { ETCD, startEtcd } from "./compare/etcd_system.ts";
-import { versionOf } from "./compare/program_version.ts";
+import { reportStep, requireCommit, requireProgram, versionOf } from "./compare/task.ts";
 import { startRaftKv } from "./compare/raftkv_system.ts";
 import { startRedis } from "./compare/redis_system.ts";
 import { APPLICATIONS, DEPLOYED, KUBERNETES, PLAIN, type Setup, SETUPS } from "./compare/setup.ts";
@@ -134,15 +134,10 @@ async function bench(): Promise<number> {
   const questions = (flags.outages ? OUTAGES : flags.stores ? STORES : QUESTIONS)
     .filter(({ setup: { name } }) => name === (only ?? name));
   if (questions.length === 0) usageError(TASK, `Cannot find the setup ${only}`);
-  if (only !== APPLICATIONS.name && await versionOf("h2load") === null) {
-    console.error("Cannot run the bench: h2load is not installed (apt-get install nghttp2-client)");
-    return 1;
-  }
+  if (only !== APPLICATIONS.name) await requireProgram("h2load", "nghttp2-client");
   const versions = await otherSystems();
   using directory = new TemporaryDirectory();
   const baseline = versions.baseline && await buildCommit(versions.baseline, directory.path);
-  const onStep = (what: string) =>
-    console.error(`${new Date().toISOString().slice(11, 19)} ${what}`);
   const quota = scale.keys > KEYS_WITHIN_QUOTA ? [`--quota-bytes=${scale.keys * 512}`] : [];
   await using site = new InProcessCluster();
   const tables: Table[] = [];
@@ -157,7 +152,7 @@ async function bench(): Promise<number> {
     const rows: Row[] = [];
     tables.push({ setup, rows });
     try {
-      for await (const row of rowsOf({ starts, scale, onStep }, site)) rows.push(row);
+      for await (const row of rowsOf({ starts, scale, onStep: reportStep }, site)) rows.push(row);
     } catch (error) {
       // The other tables have clusters of their own, and take an hour.
       console.error(`Cannot finish the table "${setup.title}":`, error);
@@ -182,8 +177,8 @@ async function otherSystems(): Promise<Record<string, string>> {
   const versions: Record<string, string> = {};
   const commit = flags.baseline ?? LAST_RELEASE;
   if (flags.check || flags.baseline !== undefined) {
-    if (await hasCommit(commit)) versions.baseline = commit;
-    else usageError(TASK, `Cannot find the commit ${commit} in the Git history`);
+    await requireCommit(TASK, commit);
+    versions.baseline = commit;
   }
   if (flags.alone || flags.check) return versions;
   for (const [name, program] of [["etcd", ETCD], ["redis", "redis-server"]] as const) {

@@ -5,9 +5,9 @@ import { TemporaryDirectory } from "../tests/support/harness/temporary_directory
 import { writeBundle } from "../tools/bundle/main.ts";
 import { readFlags, usageError } from "../tools/usage_error.ts";
 import { parseInteger } from "../tools/whole_number.ts";
-import { buildCommit, hasCommit, LAST_RELEASE } from "./compare/baseline.ts";
+import { buildCommit, LAST_RELEASE } from "./compare/baseline.ts";
 import { repeat, type RepeatedRequest } from "./compare/h2load.ts";
-import { versionOf } from "./compare/program_version.ts";
+import { reportStep, requireCommit, requireProgram } from "./compare/task.ts";
 import { kvRequestOf } from "./compare/raftkv_system.ts";
 import { type Count, countTable, formatCount, isConfirmed } from "./instructions/count_table.ts";
 import {
@@ -68,10 +68,9 @@ async function bench(): Promise<void> {
     usageError(TASK, "Cannot take both --alone and --baseline");
   }
   const baseline = flags.alone ? undefined : flags.baseline ?? LAST_RELEASE;
-  await requirePrograms();
+  for (const [program, name] of Object.entries(PACKAGES)) await requireProgram(program, name);
   for (const commit of [baseline, flags.commit]) {
-    if (commit === undefined || await hasCommit(commit)) continue;
-    usageError(TASK, `Cannot find the commit ${commit} in the Git history`);
+    if (commit !== undefined) await requireCommit(TASK, commit);
   }
   using directory = new TemporaryDirectory();
   const builds: Build[] = [];
@@ -92,17 +91,9 @@ async function bench(): Promise<void> {
   }
 }
 
-async function requirePrograms(): Promise<void> {
-  for (const [program, name] of Object.entries(PACKAGES)) {
-    if (await versionOf(program) !== null) continue;
-    console.error(`Cannot run the bench: ${program} is not installed (apt-get install ${name})`);
-    Deno.exit(1);
-  }
-}
-
 /** Bundles a commit, or else the working tree, somewhere under `parent`, and returns the path. */
 async function bundle(commit: string | undefined, parent: string): Promise<string> {
-  report(`Building ${commit ?? "the working tree"}`);
+  reportStep(`Building ${commit ?? "the working tree"}`);
   const directory = await Deno.makeTempDir({ dir: parent });
   if (commit !== undefined) return await buildCommit(commit, directory);
   await writeBundle(`${directory}/raftkv.js`);
@@ -113,7 +104,7 @@ async function count(
   setup: CountedSetup,
   { build, rounds }: { readonly build: Build; readonly rounds: number },
 ): Promise<Count[]> {
-  const onStep = (what: string) => report(`${build.name}, ${setup.name}: ${what}`);
+  const onStep = (what: string) => reportStep(`${build.name}, ${setup.name}: ${what}`);
   onStep("starting");
   await using cluster = await new CountedCluster(setup, build.bundle).launch();
   const { url } = await cluster.leader();
@@ -146,8 +137,4 @@ async function count(
 /** Returns a request with a long timeout: Valgrind takes seconds to translate code that is new to it. */
 function patient(request: RepeatedRequest): RepeatedRequest {
   return { ...request, path: `${request.path}?timeout=60000` };
-}
-
-function report(what: string): void {
-  console.error(`${new Date().toISOString().slice(11, 19)} ${what}`);
 }
