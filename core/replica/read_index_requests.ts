@@ -1,6 +1,9 @@
 // Linearizable reads on any node (thesis §6.4). The node gets a read index from the leader: it covers
 // all writes that were acknowledged before the read arrived. The node serves the read when it has applied
 // that index. Reads that arrive together share one request.
+//
+// A follower asks again if the leader is slow to answer, and every answer still counts. It serves the
+// reads that had arrived when its request was first sent, and no later ones.
 
 import { invariant } from "../assert.ts";
 import { drawId, type Random } from "../random.ts";
@@ -52,8 +55,9 @@ export class ReadIndexRequests {
   readonly #output: ReplicaOutput<unknown>;
   /** Reads for which no index has been requested. */
   readonly #waiting: Record<ReadMode, RequestId[]> = { linearizable: [], lease: [] };
-  /** The unanswered request. There is one at a time. */
-  #query: ReadIndexQuery | null = null;
+  /** The unanswered requests, oldest first. All have gone to the same node. */
+  #queries: ReadIndexQuery[] = [];
+  #lastSentMs = -Infinity;
   #granted: Granted[] = [];
   readonly #backoff = new NotLeaderBackoff();
   #onOwnReadable = () => {};
@@ -95,12 +99,13 @@ export class ReadIndexRequests {
       readonly isUp: (peer: NodeId) => boolean;
     },
   ): void {
-    const query = this.#query;
-    if (query !== null) {
-      const isDeposed = node.leaderId !== null && node.leaderId !== query.to;
-      if (isDeposed || host.nowMs - query.askedAtMs >= host.readTimeoutMs) this.#abandonQuery();
-    }
-    if (this.#waiting.linearizable.length + this.#waiting.lease.length === 0) return;
+    const asked = this.#queries[0]?.to;
+    const isDeposed = asked !== undefined && node.leaderId !== null && node.leaderId !== asked;
+    if (isDeposed) this.#abandonQueries();
+    // New reads wait for the answer, so that they share the next request.
+    const isAsking = this.#queries.length > 0;
+    if (isAsking && host.nowMs - this.#lastSentMs < host.readTimeoutMs) return;
+    if (!isAsking && this.#waiting.linearizable.length + this.#waiting.lease.length === 0) return;
     if (node.role === "leader") {
       for (const mode of ["linearizable", "lease"] as const) {
         const requestIds = this.#takeWaiting(mode);
@@ -114,19 +119,26 @@ export class ReadIndexRequests {
     if (leader === null || !host.isUp(leader) || this.#backoff.covers(leader, host.nowMs)) {
       return;
     }
-    // The leader may have answered the present request before these reads arrived.
-    if (this.#query !== null) return;
     this.#sendQuery(leader, host.nowMs);
   }
 
-  /** Sends one request for all reads. If one of them needs a quorum, the request does. */
+  /**
+   * Sends one request for all reads. If one of them needs a quorum, the request does. Without new reads,
+   * it repeats the last request under its id.
+   */
   #sendQuery(leader: NodeId, nowMs: number): void {
     const linearizable = this.#takeWaiting("linearizable");
-    const mode = linearizable.length > 0 ? "linearizable" : "lease";
     const requestIds = [...linearizable, ...this.#takeWaiting("lease")];
-    if (requestIds.length === 0) return;
-    const requestId = drawId(this.#random);
-    this.#query = { requestId, to: leader, mode, requestIds, askedAtMs: nowMs };
+    if (requestIds.length > 0) {
+      const needsQuorum = linearizable.length > 0 || this.#queries.at(-1)?.mode === "linearizable";
+      const mode = needsQuorum ? "linearizable" : "lease";
+      const requestId = drawId(this.#random);
+      this.#queries.push({ requestId, to: leader, mode, requestIds, askedAtMs: nowMs });
+    }
+    const query = this.#queries.at(-1);
+    if (query === undefined) return;
+    const { requestId, mode } = query;
+    this.#lastSentMs = nowMs;
     this.#output.send(leader, { type: "read_index_request", requestId, lease: mode === "lease" });
   }
 
@@ -160,20 +172,20 @@ export class ReadIndexRequests {
     granted: ReadIndex | null,
     timing: { readonly nowMs: number; readonly backoffMs: number },
   ): void {
-    // An older response may be from before these reads arrived.
-    if (this.#query?.requestId !== requestId) return;
+    const at = this.#queries.findIndex((query) => query.requestId === requestId);
+    if (at < 0) return;
     if (granted === null) {
-      this.#backoff.note(this.#query.to, timing.nowMs + timing.backoffMs);
-      this.#abandonQuery();
+      this.#backoff.note(this.#queries[at]!.to, timing.nowMs + timing.backoffMs);
+      this.#abandonQueries();
       return;
     }
-    this.#grant(this.#query, granted, timing.nowMs);
-    this.#query = null;
+    // The index may be from before the reads of later requests arrived.
+    for (const query of this.#queries.splice(0, at + 1)) this.#grant(query, granted, timing.nowMs);
   }
 
-  /** Sends the unanswered request to the next leader if the connection to `peer` closed. */
+  /** Sends the unanswered requests to the next leader if the connection to `peer` closed. */
   onPeerDown(peer: NodeId): void {
-    if (this.#query?.to === peer) this.#abandonQuery();
+    if (this.#queries[0]?.to === peer) this.#abandonQueries();
   }
 
   /** Serves the reads whose index the state machine has applied. */
@@ -206,9 +218,10 @@ export class ReadIndexRequests {
     for (const mode of ["linearizable", "lease"] as const) {
       this.#waiting[mode] = this.#takeWaiting(mode);
     }
-    this.#granted = this.#granted.filter(({ requestIds }) =>
-      requestIds.some((requestId) => this.#deadlines.has(requestId))
-    );
+    const isAwaited = ({ requestIds }: Granted | ReadIndexQuery) =>
+      requestIds.some((requestId) => this.#deadlines.has(requestId));
+    this.#queries = this.#queries.filter(isAwaited);
+    this.#granted = this.#granted.filter(isAwaited);
   }
 
   /** Fails all reads, since the node stops. */
@@ -226,11 +239,11 @@ export class ReadIndexRequests {
     return waiting;
   }
 
-  /** Abandons the unanswered request. Its reads wait for the next one, which has another id. */
-  #abandonQuery(): void {
-    if (this.#query === null) return;
-    this.#waiting[this.#query.mode].push(...this.#query.requestIds);
-    this.#query = null;
+  /** Abandons the unanswered requests. Their reads wait for the next one, which has another id. */
+  #abandonQueries(): void {
+    for (const { mode, requestIds } of this.#queries.splice(0)) {
+      this.#waiting[mode].push(...requestIds);
+    }
   }
 
   #respond(token: ReadToken & { kind: "peer" }, granted: ReadIndex | null): void {

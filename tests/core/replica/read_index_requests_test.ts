@@ -83,18 +83,40 @@ Deno.test("a read never joins a question that is already on its way", () => {
   assertEquals(harness.end(late), "readable");
 });
 
-//
-Deno.test("a late answer to a question given up does not serve the next one (L3)", () => {
+/** Lets the leader be slow to answer, and returns the questions that it has been asked. */
+function questionsWithin(harness: ReplicaHarness, ms: number) {
+  for (let waited = 0; waited < ms; waited += 100) harness.wait(100).receive("n2", heartbeat(3));
+  return harness.take("read_index_request");
+}
+
+//
+Deno.test("a late answer serves the reads that it was asked for, and no later ones (L3)", () => {
   const harness = follower();
-  const requestId = harness.read(5_000);
-  const [first] = harness.take("read_index_request");
-  for (let waited = 0; waited < 600; waited += 100) harness.wait(100).receive("n2", heartbeat(3));
-  const [second] = harness.take("read_index_request");
-  assertEquals(first!.requestId === second!.requestId, false);
-  answer(harness, first!.requestId, 0);
-  assertEquals(harness.end(requestId), null);
+  const reads = [harness.read(5_000), harness.read(5_000)];
+  const [first, second] = questionsWithin(harness, 2_000);
+  answer(harness, first!.requestId, 1);
+  answer(harness, first!.requestId, 1);
+  assertEquals(reads.map((read) => harness.end(read)), ["readable", null]);
   answer(harness, second!.requestId, 1);
-  assertEquals(harness.end(requestId), "readable");
+  assertEquals(harness.end(reads[1]!), "readable");
+});
+
+//
+Deno.test("a later question stands in for a lost one, and asks for a quorum if that did", () => {
+  const harness = follower();
+  const reads = [harness.read(5_000), harness.read(5_000, "lease")];
+  const [, second] = questionsWithin(harness, 600);
+  assertEquals(second!.lease, false);
+  answer(harness, second!.requestId, 1);
+  assertEquals(reads.map((read) => harness.end(read)), ["readable", "readable"]);
+});
+
+//
+Deno.test("an unanswered question is repeated under its number until its reads have ended", () => {
+  const harness = follower();
+  harness.read(1_800);
+  const numbers = questionsWithin(harness, 10_000).map(({ requestId }) => requestId);
+  assertEquals([numbers.length, new Set(numbers).size], [4, 1]);
 });
 
 //

@@ -35,8 +35,8 @@ export const READS: readonly Mutant[] = [
     row: "L3",
     bug: "a late answer to an earlier question serves the reads of the present one",
     file: "core/replica/read_index_requests.ts",
-    anchor: "    if (this.#query?.requestId !== requestId) return;",
-    replacement: "    if (this.#query === null) return;",
+    anchor: "this.#queries.findIndex((query) => query.requestId === requestId)",
+    replacement: "this.#queries.length - 1",
     killer: { harness: "sim", seeds: 200, rules: ["I24", "I23", "who asks for a quorum gets one"] },
   },
   {
