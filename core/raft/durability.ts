@@ -37,6 +37,7 @@ export class Durability {
   #corrupt: readonly LogIndex[];
   #inFlight: InFlight | null = null;
   #tickets = 0;
+  #lastWriteMs = 0;
 
   /** @param log As storage recovered it. */
   constructor(hardState: HardState, log: Pick<RaftLog, "lastIndex" | "corrupt">) {
@@ -59,6 +60,11 @@ export class Durability {
   /** Whether a batch is being written. */
   get isWriting(): boolean {
     return this.#inFlight !== null;
+  }
+
+  /** The time that the last finished batch took; 0 before the first. */
+  get lastWriteMs(): number {
+    return this.#lastWriteMs;
   }
 
   /** Returns for how many milliseconds a batch has been written; 0 if there is none. */
@@ -120,17 +126,19 @@ export class Durability {
       corrupt: this.#corrupt,
       inFlight: this.#inFlight,
       tickets: this.#tickets,
+      lastWriteMs: this.#lastWriteMs,
     };
   }
 
   /** Records that the batch with this ticket is durable. */
-  onPersisted(ticket: BatchId): void {
+  onPersisted(ticket: BatchId, nowMs: number): void {
     const written = this.#inFlight;
     invariant(
       written !== null && written.ticket === ticket,
       "a completion names the batch being written",
     );
     this.#inFlight = null;
+    this.#lastWriteMs = nowMs - written.sinceMs;
     if (written.hardState !== null) this.#hardState = written.hardState;
     this.#written = indexMax(this.#written, written.through);
     const { repairs } = written;

@@ -7,7 +7,11 @@ import { isVoteLeased } from "./leader_lease.ts";
 import type { PreVoteRequest, PreVoteResponse, VoteRequest, VoteResponse } from "./message.ts";
 import { voteResult } from "./quorum.ts";
 import { becomeFollower, resetElectionTimer } from "./roles.ts";
+import { allowanceMsFor } from "./slow_disk.ts";
 import { type CampaignState, intactIndexOf, type NodeState, peersOf, randomMs } from "./state.ts";
+
+/** A voter finishes its present batch, and then writes its vote. */
+const VOTER_SYNCS = 2;
 
 /** Answers RequestVote in the node's own term (§5.2). */
 export function onVoteRequest<Token>(
@@ -61,6 +65,8 @@ export function onPreVoteRequest(
 ): void {
   const granted = request.term > state.term && isUpToDate(request.last, state.log.last) &&
     !isInLeaderLease(state);
+  // The grant would overtake this node's vote, and end the election that waits for it.
+  if (granted && isVotePending(state)) return;
   state.outbox.send(from, {
     type: "pre_vote_response",
     // A refusal carries this node's own term, so that a node behind adopts it and can ask again.
@@ -99,7 +105,7 @@ function areQuickAfter({ log, isQuick }: NodeState<unknown>, index: LogIndex): b
  * is leased to the leader, waits for another timeout.
  */
 function onElectionTimeout<Token>(state: NodeState<Token>): void {
-  if (isOwnVotePending(state) || !isPromotable(state) || isVoteLeased(state)) {
+  if (isVotePending(state) || !isPromotable(state) || isVoteLeased(state)) {
     resetElectionTimer(state);
     return;
   }
@@ -107,12 +113,12 @@ function onElectionTimeout<Token>(state: NodeState<Token>): void {
 }
 
 /**
- * Whether a candidate's vote for itself is not yet durable. Until then it has sent no vote request.
+ * Whether the node's vote, for itself or for another, is not yet durable. Until then no peer knows of it.
  * Another campaign would start another term, whose vote must be written in turn: a slow disk would
  * never catch up.
  */
-function isOwnVotePending({ id, role }: NodeState<unknown>): boolean {
-  return role.kind === "candidate" && !role.votes.has(id);
+export function isVotePending({ durability, term, votedFor }: NodeState<unknown>): boolean {
+  return votedFor !== null && !durability.holds(term, votedFor);
 }
 
 /**
@@ -131,6 +137,7 @@ function becomePreCandidate<Token>(state: NodeState<Token>): void {
     kind: "pre_candidate",
     votes: new Map([[state.id, true]]),
     transfer: false,
+    termVotes: termVotesOf(state),
   };
   state.role = role;
   state.leaderId = null;
@@ -148,7 +155,7 @@ export function becomeCandidate<Token>(state: NodeState<Token>, transfer: boolea
   state.votedFor = state.id;
   state.campaigns++;
   // The node's own vote is counted once it is durable: see onVotePersisted.
-  const role: CampaignState = { kind: "candidate", votes: new Map(), transfer };
+  const role: CampaignState = { kind: "candidate", votes: new Map(), transfer, termVotes: null };
   state.role = role;
   // A candidate waits for votes less long than a follower waits for its leader.
   const { heartbeatMs, electionTimeoutMsMin } = state.timing;
@@ -174,13 +181,17 @@ export function onTimeoutNow<Token>(state: NodeState<Token>, from: NodeId): void
 }
 
 /**
- * Counts the candidate's vote for itself once a batch has made it durable. Counted earlier, the
- * only voter of a configuration would lead at once, and after a crash could vote again in the same
- * term.
+ * Gives the other voters time for their syncs, now that this node's vote is durable. A candidate counts
+ * its own vote. Counted earlier, the only voter of a configuration would lead at once, and after a crash
+ * could vote again in the same term.
  */
 export function onVotePersisted<Token>(state: NodeState<Token>): void {
-  const { role, durability, term, id } = state;
-  if (role.kind !== "candidate" || role.votes.has(id) || !durability.holds(term, id)) return;
+  const { role, leaderId, id } = state;
+  if (leaderId !== null) return;
+  const allowanceMs = allowanceMsFor(state, VOTER_SYNCS);
+  state.votesDueMs = state.nowMs + allowanceMs;
+  state.electionDeadlineMs += allowanceMs;
+  if (role.kind !== "candidate") return;
   role.votes.set(id, true);
   countVotes(state);
 }
@@ -197,14 +208,25 @@ export function onPreVoteResponse<Token>(
   countVotes(state);
 }
 
-/** Counts a vote. */
+/** Returns the votes of the node's campaign in its present term; null if it has none that is undecided. */
+function termVotesOf({ role }: NodeState<unknown>): Map<NodeId, boolean> | null {
+  if (role.kind === "candidate") return role.votes;
+  return role.kind === "pre_candidate" ? role.termVotes : null;
+}
+
+/** Counts a vote, also one that arrives while the node asks for pre-votes again. */
 export function onVoteResponse<Token>(
   state: NodeState<Token>,
   from: NodeId,
   response: VoteResponse,
 ): void {
-  if (state.role.kind !== "candidate") return;
-  state.role.votes.set(from, response.granted);
+  const votes = termVotesOf(state);
+  if (votes === null) return;
+  votes.set(from, response.granted);
+  if (state.role.kind === "pre_candidate") {
+    if (voteResult(state.configuration, votes) === "won") becomeLeader(state);
+    return;
+  }
   countVotes(state);
   // The voter has voted for another candidate. If no candidate wins, the next campaign starts soon.
   if (!response.granted) campaignSoon(state);
@@ -241,7 +263,7 @@ export function onLeaderDisconnected<Token>(state: NodeState<Token>, peer: NodeI
 function campaignSoon(state: NodeState<unknown>): void {
   const { heartbeatMs, electionTimeoutMsMin } = state.timing;
   const spreadMs = Math.min(heartbeatMs / 20 * 4 ** state.campaigns, electionTimeoutMsMin);
-  const mayVoteMs = Math.max(state.nowMs, state.leaseUntilMs);
+  const mayVoteMs = Math.max(state.nowMs, state.leaseUntilMs, state.votesDueMs);
   const soonMs = mayVoteMs + randomMs(state, { min: 0, max: spreadMs });
   state.electionDeadlineMs = Math.min(state.electionDeadlineMs, soonMs);
 }

@@ -1,11 +1,15 @@
 // Leadership transfer (thesis §3.10). The leader refuses proposals until the target has the whole
-// log, and then asks it to campaign. If no leader is elected within an election timeout, it
-// continues to lead.
+// log, and then asks it to campaign. If no leader is elected within an election timeout and the
+// time of the target's syncs, it continues to lead.
 
 import { isVoter } from "./configuration.ts";
 import type { NodeId } from "./ids.ts";
 import type { Progress } from "./progress.ts";
+import { allowanceMsFor } from "./slow_disk.ts";
 import { isRecentlyActive, type LeaderState, type NodeState } from "./state.ts";
+
+/** The target finishes its present batch, then writes the rest of the log, and then its vote. */
+const TARGET_SYNCS = 3;
 
 /**
  * Starts a transfer to `target`, or to the active voter with the longest log. A second request
@@ -28,7 +32,8 @@ export function beginTransfer<Token>(state: NodeState<Token>, target: NodeId | n
   if (chosen === undefined) return false;
   role.transfer = {
     target: chosen.id,
-    deadlineMs: state.nowMs + state.timing.electionTimeoutMsMin,
+    deadlineMs: state.nowMs + state.timing.electionTimeoutMsMin +
+      allowanceMsFor(state, TARGET_SYNCS),
     asked: false,
   };
   return true;

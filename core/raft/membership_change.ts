@@ -17,7 +17,7 @@ import {
 } from "./membership.ts";
 import type { Progress } from "./progress.ts";
 import { majorityOf } from "./quorum.ts";
-import { becomeFollower } from "./roles.ts";
+import { stepDown } from "./roles.ts";
 import { snapshotIndexOf } from "./snapshot_demand.ts";
 import { CAUGHT_UP_ENTRIES, isRecentlyActive, type LeaderState, type NodeState } from "./state.ts";
 
@@ -84,7 +84,7 @@ export function advanceChange<Token>(state: NodeState<Token>): void {
   }
   forgetRemoved(state, role);
   if (!configuration.voters.includes(state.id)) {
-    stepDown(state, role);
+    retire(state, role);
     return;
   }
   if (role.transfer !== null) return;
@@ -212,7 +212,7 @@ function forgetRemoved(state: NodeState<unknown>, leader: LeaderState<unknown>):
 }
 
 /** Steps down after the leader's removal, for the voter with the longest log (thesis §4.2.2). */
-function stepDown<Token>(state: NodeState<Token>, leader: LeaderState<Token>): void {
+function retire<Token>(state: NodeState<Token>, leader: LeaderState<Token>): void {
   const [successor] = [...leader.progress.values()]
     .filter(({ id }) => state.configuration.voters.includes(id))
     .sort((a, b) => b.matchIndex - a.matchIndex);
@@ -220,5 +220,5 @@ function stepDown<Token>(state: NodeState<Token>, leader: LeaderState<Token>): v
     sendHeartbeat(state, leader, successor);
     state.outbox.send(successor.id, { type: "timeout_now", term: state.term });
   }
-  becomeFollower(state, state.term, null);
+  stepDown(state, "not_a_voter");
 }

@@ -42,6 +42,7 @@ export {
   termAfter,
 } from "./ids.ts";
 export type { Inspection } from "./inspection.ts";
+export type { StepDownReason } from "./state.ts";
 export { type Instant, systemMsOf } from "./instant.ts";
 export type { ProposeResult, ReadOptions } from "./leader.ts";
 export { hasName, isSuccessorId, NAME_LENGTH_MAX, nameOf, successorId } from "./member_name.ts";

@@ -5,6 +5,7 @@ import type { LogIndex, NodeId, Term } from "../raft/ids.ts";
 import type { Inspection } from "../raft/inspection.ts";
 import type { Role } from "../raft/message.ts";
 import type { RaftNode } from "../raft/node.ts";
+import type { StepDownReason } from "../raft/state.ts";
 import type { Corruption } from "./messages.ts";
 
 /** Read access to a Raft node. */
@@ -34,6 +35,16 @@ export class RaftView {
   /** The leader of the term, or null if the node knows none. */
   get leaderId(): NodeId | null {
     return this.#node.leaderId;
+  }
+
+  /** The reason why the node's last leadership ended; null if none has. */
+  get stepDownReason(): StepDownReason | null {
+    return this.#node.stepDownReason;
+  }
+
+  /** The match index of each follower that lacks entries and needs no snapshot; none unless this node leads. */
+  get laggingFollowers(): ReadonlyMap<NodeId, LogIndex> {
+    return this.#node.laggingFollowers;
   }
 
   /** All members of the cluster, ordered by id. */

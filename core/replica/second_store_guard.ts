@@ -67,7 +67,7 @@ export class SecondStoreGuard {
     else this.#options.push(input);
   }
 
-  /** Takes the response from the URL of a member that was asked; null if there was none. */
+  /** Takes the response from the URL of a member that was asked; null if it gave none in time. */
   onAnswer(member: NodeId, answer: RosterAnswer | null): void {
     const verdict = answer && judge({ kind: "roster", own: this.roster, member, answer });
     if (verdict?.action === "fence") return this.fence(verdict.reason);
@@ -75,7 +75,7 @@ export class SecondStoreGuard {
     if (this.#awaited.size === 0) this.onWaitOver();
   }
 
-  /** Stops waiting for responses. The host calls it after the shortest election timeout. */
+  /** Stops waiting for responses. */
   onWaitOver(): void {
     this.#awaited.clear();
     for (const input of this.#held.splice(0)) this.onMessage(input);

@@ -36,6 +36,12 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
   "commitSentMs",
   "lastReadMs",
   "isInQuorum",
+  // The speed of disks only changes when a leader steps down or an election is repeated.
+  "appendTimer",
+  "lastWriteMs",
+  "uncommittedSinceMs",
+  "votesDueMs",
+  "stepDownReason",
   // The number of a batch has no meaning: at most one is being written.
   "ticket",
   "tickets",

@@ -1,18 +1,25 @@
 // I41: a leader that cannot persist steps down. It sends nothing any more three election timeouts
-// after it gave its disk a batch that has not ended since.
+// after it gave its disk a batch that has not ended since. A disk that was slow before gets eight
+// times as long as its last batch took on top of that.
 
 import { invariant } from "@raftkv/core";
 import type { BatchId, Envelope, NodeId, PersistBatch } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
+import type { NodeInput } from "../observe/observer.ts";
 import type { Rule } from "./rule.ts";
 
 const TIMEOUTS_MAX = 3;
+const SLOWDOWN_MAX = 8;
 
 /** I41 a leader that cannot persist gives way. */
 export class StuckLeaders implements Rule {
   readonly #limitMs: number;
   /** Start of each unfinished batch, by the node's clock. */
   readonly #writing = new Map<NodeId, Map<BatchId, number>>();
+  /** The start of the latest batch of each node. */
+  readonly #beganMs = new Map<NodeId, number>();
+  /** The time that the last finished batch of each node took. */
+  readonly #lastMs = new Map<NodeId, number>();
 
   /** Begins with idle disks. `timeoutMs` is the longest election timeout. */
   constructor(timeoutMs: number) {
@@ -22,6 +29,11 @@ export class StuckLeaders implements Rule {
   onWriting({ id, clock }: ObservableNode, { ticket }: PersistBatch): void {
     const batches = this.#writing.get(id) ?? new Map<BatchId, number>();
     this.#writing.set(id, batches.set(ticket, clock.monotonicMs));
+    this.#beganMs.set(id, clock.monotonicMs);
+  }
+
+  onTold({ id, clock }: ObservableNode, { kind }: NodeInput): void {
+    if (kind === "persisted") this.#lastMs.set(id, clock.monotonicMs - this.#beganMs.get(id)!);
   }
 
   onPersisted({ id }: ObservableNode, { ticket }: PersistBatch): void {
@@ -30,6 +42,7 @@ export class StuckLeaders implements Rule {
 
   onCrashed(id: NodeId): void {
     this.#writing.delete(id);
+    this.#lastMs.delete(id);
   }
 
   onSent({ id, clock }: ObservableNode, { to, message }: Envelope): void {
@@ -37,7 +50,7 @@ export class StuckLeaders implements Rule {
     // Maps keep the order of insertion: the first is the oldest.
     const [sinceMs = clock.monotonicMs] = this.#writing.get(id)?.values() ?? [];
     invariant(
-      clock.monotonicMs - sinceMs <= this.#limitMs,
+      clock.monotonicMs - sinceMs <= this.#limitMs + SLOWDOWN_MAX * (this.#lastMs.get(id) ?? 0),
       "I41 a leader that cannot persist gives way",
       () => ({ id, to, term: message.term, stuckForMs: clock.monotonicMs - sinceMs }),
     );

@@ -18,6 +18,25 @@ export interface Difference {
 /** All differences that are allowed. */
 export const DIFFERENCES: readonly Difference[] = [
   {
+    kind: "corrected wrong result",
+    reason: "A leader stepped down after a sync of a second, although no follower had stored its " +
+      "entry either. In today's copies the followers acknowledge it.",
+    tests: {
+      "13c6f511:tests/core/raft/leader_test.ts": [
+        "a leader whose disk hangs steps down within an election timeout (E19, I41)",
+      ],
+      "13c6f511:tests/core/raft/scenarios_test.ts": [
+        "the scenario leader_disk_hangs.txt plays as written",
+      ],
+      "afd0609d:tests/core/raft/leader_test.ts": [
+        "a leader whose disk hangs steps down within an election timeout (E19, I41)",
+      ],
+      "afd0609d:tests/core/raft/scenarios_test.ts": [
+        "the scenario leader_disk_hangs.txt plays as written",
+      ],
+    },
+  },
+  {
     kind: "detail that no program can rely on",
     reason: "That two new stores send the same headers. A later one has the store's random id, " +
       "which today's copy leaves out.",

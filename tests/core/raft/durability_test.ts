@@ -43,7 +43,7 @@ Deno.test("one batch is written at a time, and changes meanwhile form the next",
   for (const entry of entries(2, [1])) log.append(entry);
   assertEquals(batch(), null);
   assertEquals(subject.index, at(0));
-  subject.onPersisted(first!.ticket);
+  subject.onPersisted(first!.ticket, 0);
   assertEquals(subject.index, at(2));
   assertEquals(batch()?.entries.map(({ index }) => index), [at(3)]);
 });
@@ -53,7 +53,7 @@ Deno.test("term and vote count as durable only when their batch is", () => {
   const { subject, batch } = setUp([], 0);
   const first = batch(state(3, "n2"));
   assertEquals([subject.term, subject.holds(3 as Term, "n2" as NodeId)], [1 as Term, false]);
-  subject.onPersisted(first!.ticket);
+  subject.onPersisted(first!.ticket, 0);
   assertEquals([subject.term, subject.holds(3 as Term, "n2" as NodeId)], [3 as Term, true]);
 });
 
@@ -68,7 +68,7 @@ Deno.test("a completion of entries replaced meanwhile does not make the new ones
   const { subject, batch, replaceFrom } = setUp([1, 1, 1, 1], 0);
   const first = batch();
   replaceFrom(3, [2, 2]);
-  subject.onPersisted(first!.ticket);
+  subject.onPersisted(first!.ticket, 0);
   assertEquals(subject.index, at(2));
   assertEquals(batch()?.entries.map(({ term }) => term), [2 as Term, 2 as Term]);
 });
@@ -79,7 +79,7 @@ Deno.test("after two replacements during one write, only entries that both kept 
   const first = batch();
   replaceFrom(2, [2, 2, 2, 2]);
   replaceFrom(4, [3]);
-  subject.onPersisted(first!.ticket);
+  subject.onPersisted(first!.ticket, 0);
   assertEquals(subject.index, at(1));
 });
 
@@ -95,9 +95,9 @@ Deno.test("durable entries that are replaced are written again", () => {
 Deno.test("a completion of an unknown batch violates an invariant", () => {
   const { subject, batch } = setUp([1], 0);
   const first = batch();
-  assertThrows(() => subject.onPersisted((first!.ticket + 1) as BatchId), InvariantViolation);
-  subject.onPersisted(first!.ticket);
-  assertThrows(() => subject.onPersisted(first!.ticket), InvariantViolation);
+  assertThrows(() => subject.onPersisted((first!.ticket + 1) as BatchId, 0), InvariantViolation);
+  subject.onPersisted(first!.ticket, 0);
+  assertThrows(() => subject.onPersisted(first!.ticket, 0), InvariantViolation);
 });
 
 Deno.test("the duration of a write is known, and 0 if there is none", () => {
@@ -105,7 +105,7 @@ Deno.test("the duration of a write is known, and 0 if there is none", () => {
   assertEquals(subject.writingForMs(900), 0);
   const first = batch(state(1), 100);
   assertEquals(subject.writingForMs(900), 800);
-  subject.onPersisted(first!.ticket);
+  subject.onPersisted(first!.ticket, 0);
   assertEquals(subject.writingForMs(900), 0);
 });
 
@@ -141,11 +141,11 @@ Deno.test("entries after a corrupt one do not count as durable until that is rep
   assertEquals([first.entries, first.repairs], [[], [held[3]!]]);
   log.maybeRestore(held[1]!);
   assertEquals(subject.index, at(1));
-  subject.onPersisted(first.ticket);
+  subject.onPersisted(first.ticket, 0);
   assertEquals(subject.index, at(1), "entry 2 is back, but not on the disk");
   const second = batch()!;
   assertEquals(second.repairs, [held[1]!]);
-  subject.onPersisted(second.ticket);
+  subject.onPersisted(second.ticket, 0);
   assertEquals([subject.index, batch()], [at(5), null]);
 });
 
@@ -157,7 +157,7 @@ Deno.test("corrupt entries that another leader replaces need no repair", () => {
   for (const entry of entries(3, [2])) log.append(entry);
   const replacing = batch()!;
   assertEquals([replacing.entries.length, replacing.repairs], [1, []]);
-  subject.onPersisted(replacing.ticket);
+  subject.onPersisted(replacing.ticket, 0);
   assertEquals(subject.index, at(4));
 });
 
@@ -168,6 +168,6 @@ Deno.test("new entries after a corrupt one are written, but not acknowledged", (
   for (const entry of entries(5, [1])) log.append(entry);
   const first = batch()!;
   assertEquals(first.entries.length, 1);
-  subject.onPersisted(first.ticket);
+  subject.onPersisted(first.ticket, 0);
   assertEquals(subject.index, at(2));
 });

@@ -262,7 +262,7 @@ Deno.test("answers of a minority do not keep a leader", () => {
 Deno.test("a leader whose disk hangs steps down within an election timeout (E19, I41)", () => {
   const harness = settled();
   harness.node.propose(payload);
-  harness.drain();
+  harness.drain().receive("n2", accepted(2, 2)).receive("n3", accepted(2, 2));
   keepTouch(harness, { ms: 900, peers: ["n2", "n3"] });
   assertEquals(harness.node.role, "leader");
   keepTouch(harness, { ms: 200, peers: ["n2", "n3"] });

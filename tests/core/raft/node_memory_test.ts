@@ -19,7 +19,7 @@ Deno.test("toJSON leaves out no private field", async () => {
     );
     assertEquals(missing, [], name);
   }
-  assertEquals(classes, 9);
+  assertEquals(classes, 10);
 });
 
 Deno.test("toJSON shows whether a batch is durable", () => {

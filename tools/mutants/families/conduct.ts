@@ -113,10 +113,9 @@ export const CONDUCT: readonly Mutant[] = [
   {
     row: "I40",
     bug: "a leader gives way over a disk that is merely slow",
-    file: "core/raft/leader.ts",
-    anchor:
-      "  return state.durability.writingForMs(state.nowMs) >= state.timing.electionTimeoutMsMin;",
-    replacement: "  return state.durability.writingForMs(state.nowMs) >= state.timing.heartbeatMs;",
+    file: "core/raft/slow_disk.ts",
+    anchor: "  if (writingMs < electionTimeoutMsMin) return null;",
+    replacement: "  if (writingMs < state.timing.heartbeatMs) return null;",
     killer: { harness: "sim", seeds: 100, rules: ["I40"] },
   },
   {

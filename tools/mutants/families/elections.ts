@@ -57,9 +57,10 @@ export const ELECTIONS: readonly Mutant[] = [
     row: "E4",
     bug: "a candidate counts its own vote before it is durable",
     file: "core/raft/election.ts",
-    anchor: '  const role: CampaignState = { kind: "candidate", votes: new Map(), transfer };',
+    anchor:
+      '  const role: CampaignState = { kind: "candidate", votes: new Map(), transfer, termVotes: null };',
     replacement:
-      '  const role: CampaignState = { kind: "candidate", votes: new Map([[state.id, true]]), transfer };',
+      '  const role: CampaignState = { kind: "candidate", votes: new Map([[state.id, true]]), transfer, termVotes: null };',
     also: [{
       file: "core/raft/election.ts",
       anchor:
@@ -73,7 +74,7 @@ export const ELECTIONS: readonly Mutant[] = [
     row: "E-17",
     bug: "a candidate campaigns again while its own vote is on its way to a slow disk",
     file: "core/raft/election.ts",
-    anchor: "  if (isOwnVotePending(state) || !isPromotable(state) || isVoteLeased(state)) {",
+    anchor: "  if (isVotePending(state) || !isPromotable(state) || isVoteLeased(state)) {",
     replacement: "  if (!isPromotable(state) || isVoteLeased(state)) {",
     killer: {
       harness: "test",
@@ -234,10 +235,9 @@ export const ELECTIONS: readonly Mutant[] = [
   {
     row: "E19",
     bug: "a leader whose disk hangs leads on",
-    file: "core/raft/leader.ts",
-    anchor:
-      "  return state.durability.writingForMs(state.nowMs) >= state.timing.electionTimeoutMsMin;",
-    replacement: "  return state.durability.writingForMs(state.nowMs) === Infinity;",
+    file: "core/raft/slow_disk.ts",
+    anchor: "  if (writingMs < electionTimeoutMsMin) return null;",
+    replacement: "  if (writingMs < Infinity) return null;",
     killer: { harness: "sim", seeds: 400, rules: ["I41"] },
   },
   {

@@ -110,7 +110,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
     row: "M12",
     bug: "a leader that removed itself leads on",
     file: "core/raft/membership_change.ts",
-    anchor: "    stepDown(state, role);\n    return;\n",
+    anchor: "    retire(state, role);\n    return;\n",
     replacement: "    return;\n",
     killer: { harness: "sim", seeds: 50, rules: ["I17"] },
   },

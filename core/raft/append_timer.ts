@@ -1,0 +1,45 @@
+// Measures the time from an append to its acknowledgement: a round trip, and at least one sync of the
+// follower.
+
+import { INDEX_ZERO, type LogIndex } from "./ids.ts";
+
+/** Times one append to a follower at a time. */
+export class AppendTimer {
+  /** The last entry that was ever sent. */
+  #sentIndex = INDEX_ZERO;
+  /** The last entry of the append that is being timed; null if none is. */
+  #timedIndex: LogIndex | null = null;
+  #sentMs = 0;
+  #lastDurationMs = 0;
+
+  /** Returns the duration of the last timed append, or the age of the present one if that is more. */
+  durationMsAt(nowMs: number): number {
+    return Math.max(this.#lastDurationMs, this.#timedIndex === null ? 0 : nowMs - this.#sentMs);
+  }
+
+  /** Records an append. A repeated one is not timed, since the follower may be writing it already. */
+  onSent(lastIndex: LogIndex, nowMs: number): void {
+    if (lastIndex <= this.#sentIndex) return;
+    this.#sentIndex = lastIndex;
+    if (this.#timedIndex !== null) return;
+    this.#timedIndex = lastIndex;
+    this.#sentMs = nowMs;
+  }
+
+  /** Records an acknowledgement. */
+  onAcknowledged(matchIndex: LogIndex, nowMs: number): void {
+    if (this.#timedIndex === null || matchIndex < this.#timedIndex) return;
+    this.#timedIndex = null;
+    this.#lastDurationMs = nowMs - this.#sentMs;
+  }
+
+  /** Returns all fields as plain data. */
+  toJSON(): object {
+    return {
+      sentIndex: this.#sentIndex,
+      timedIndex: this.#timedIndex,
+      sentMs: this.#sentMs,
+      lastDurationMs: this.#lastDurationMs,
+    };
+  }
+}

@@ -1,0 +1,166 @@
+import { assertEquals } from "@std/assert";
+import type { NodeId } from "@raftkv/core/raft";
+import { RaftHarness } from "../../support/harness/raft_harness.ts";
+import {
+  accepted,
+  heartbeat,
+  heartbeatAnswer,
+  preVote,
+  preVoteRequest,
+  vote,
+  voteRequest,
+} from "../../support/harness/raft_messages.ts";
+
+/** A leader in term 2 whose log is on all disks. */
+function leader(size = 3): RaftHarness {
+  const harness = new RaftHarness({ term: 1, size }).becomeLeader().sync();
+  return store(harness);
+}
+
+function peersOf({ node }: RaftHarness): readonly string[] {
+  return node.configuration.voters.slice(1);
+}
+
+function write(harness: RaftHarness): RaftHarness {
+  harness.node.propose(new Uint8Array(8));
+  return harness.drain();
+}
+
+/** Lets followers acknowledge the whole log. */
+function store(harness: RaftHarness, peers = peersOf(harness)): RaftHarness {
+  for (const peer of peers) harness.receive(peer, accepted(2, harness.node.lastIndex));
+  return harness;
+}
+
+/** Lets time pass, in which all followers answer heartbeats. */
+function pass(harness: RaftHarness, ms: number): RaftHarness {
+  for (let waited = 0; waited < ms; waited += 50) {
+    for (const peer of peersOf(harness)) harness.receive(peer, heartbeatAnswer(2));
+    harness.wait(50);
+  }
+  return harness;
+}
+
+/** Returns after which time and for which reason the leader steps down. */
+function stepDownOf(harness: RaftHarness): readonly [number, string | null] {
+  const startMs = harness.nowMs;
+  while (harness.node.role === "leader" && harness.nowMs < startMs + 60_000) pass(harness, 50);
+  return [harness.nowMs - startMs, harness.node.stepDownReason];
+}
+
+// [E-13]
+Deno.test("a leader gives way after an election timeout only to a whole quorum that is faster", () => {
+  assertEquals(stepDownOf(store(write(leader(5)), ["n2", "n3", "n4"])), [1_000, "slow_disk"]);
+  assertEquals(stepDownOf(store(write(leader(5)), ["n2", "n3"])), [5_000, "stalled_disk"]);
+});
+
+// [E-13]
+Deno.test("equally slow disks depose no leader, nor does that of an only voter", () => {
+  for (const size of [1, 3]) {
+    const harness = leader(size);
+    for (const syncMs of [1_200, 1_200, 4_800, 1_200, 8_000, 15_000]) {
+      store(pass(write(harness), syncMs)).sync();
+    }
+    assertEquals([harness.node.role, harness.node.stepDownReason], ["leader", null]);
+  }
+});
+
+// [E-13]
+Deno.test("followers are not faster because they began a batch earlier", () => {
+  const harness = write(write(leader()));
+  store(pass(harness, 1_200).syncOnce());
+  assertEquals(pass(harness, 1_200).node.role, "leader");
+});
+
+// [E-20]
+Deno.test("a leader whose disk holds up all commits takes no commands, and ends its term later", () => {
+  for (const size of [1, 3]) {
+    const harness = write(leader(size));
+    assertEquals(pass(harness, 950).node.isStalled, false);
+    assertEquals(pass(harness, 50).node.isStalled, true);
+    assertEquals(stepDownOf(harness), [4_000, "stalled_disk"]);
+  }
+});
+
+// [E-20]
+Deno.test("a stall of half a minute ends the term, however slow the disk was before", () => {
+  const harness = store(pass(write(leader()), 4_500)).sync();
+  assertEquals(stepDownOf(write(harness)), [20_000, "stalled_disk"]);
+});
+
+// [E-20]
+Deno.test("a leader with a slow disk takes commands while its followers commit them", () => {
+  const harness = leader();
+  for (let count = 0; count < 6; count++) {
+    pass(write(harness), 700);
+    assertEquals([harness.node.role, harness.node.isStalled], ["leader", false]);
+    store(harness);
+  }
+});
+
+// [T-2]
+Deno.test("a transfer allows for the syncs of its target", () => {
+  const harness = write(store(pass(write(leader()), 1_200)).sync());
+  harness.node.transferLeadership("n2" as NodeId);
+  store(pass(harness, 2_400).sync().quiet());
+  assertEquals(harness.take().filter((line) => line.includes("timeout_now")).length, 1);
+  assertEquals(pass(harness, 1_200).node.isHandingOver, true);
+  assertEquals(pass(harness, 1_000).node.isHandingOver, false);
+});
+
+/** A candidate of term 4 whose own vote has just become durable. */
+function candidate(syncMs: number): RaftHarness {
+  const harness = new RaftHarness({ term: 3 });
+  while (harness.node.role !== "pre_candidate") harness.wait(50);
+  return harness.receive("n2", preVote(4, true)).wait(syncMs).sync().quiet();
+}
+
+// [E-21]
+Deno.test("a candidate waits for the syncs of its voters, also after a refusal", () => {
+  assertEquals(candidate(1_200).wait(2_350).node.role, "candidate");
+  const refused = candidate(1_200).receive("n2", vote(4, false));
+  assertEquals(refused.wait(2_350).node.role, "candidate");
+  assertEquals(refused.wait(100).node.role, "pre_candidate");
+});
+
+// [E-21]
+Deno.test("one stall of its disk delays a candidate's next attempt only by seconds", () => {
+  assertEquals(candidate(30_000).wait(6_000).node.role, "pre_candidate");
+});
+
+// [E-21]
+Deno.test("a late vote wins the election of its term", () => {
+  const harness = candidate(0).wait(5_000);
+  assertEquals(harness.node.role, "pre_candidate");
+  assertEquals(harness.receive("n2", vote(3, true)).node.role, "pre_candidate");
+  assertEquals(harness.receive("n3", vote(4, false)).node.role, "pre_candidate");
+  harness.receive("n2", vote(4, true));
+  assertEquals([harness.node.role, harness.node.term as number], ["leader", 4]);
+});
+
+// [E-21]
+Deno.test("a late vote wins no term that has had a leader", () => {
+  for (const message of [vote(4, true), heartbeat(4)]) {
+    const harness = candidate(0).receive("n2", message).sync().wait(5_000);
+    harness.receive("n2", vote(4, true)).receive("n3", vote(4, true));
+    assertEquals(harness.node.role, "pre_candidate");
+  }
+});
+
+// [E-17]
+Deno.test("a voter grants no pre-vote ahead of its vote", () => {
+  const harness = new RaftHarness({ term: 3 }).receive("n2", voteRequest(4, [0, 0]));
+  assertEquals(harness.receive("n2", preVoteRequest(5, [0, 0])).take(), []);
+  assertEquals(harness.sync().receive("n2", preVoteRequest(5, [0, 0])).take(), [
+    "n2 <- vote_response t4 granted",
+    "n2 <- pre_vote_response t5 granted",
+  ]);
+});
+
+// [E-17]
+Deno.test("a voter does not campaign while its vote waits behind another batch", () => {
+  const timing = { electionTimeoutMsMax: 1_001 };
+  const harness = new RaftHarness({ term: 3, timing }).receive("n3", preVote(4, false));
+  harness.receive("n2", voteRequest(5, [0, 0])).wait(900).syncOnce().wait(900);
+  assertEquals(harness.node.role, "follower");
+});
