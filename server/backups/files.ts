@@ -2,6 +2,7 @@
 
 import { dirname, join } from "node:path";
 import { type BackupHeader, BackupReader } from "@raftkv/storage/backup";
+import { SYNC_BYTES } from "@raftkv/storage/internal";
 import type { Disk, Host } from "../host/host.ts";
 
 /**
@@ -83,9 +84,6 @@ export async function readHeader(disk: Disk, path: string): Promise<BackupHeader
 }
 
 const PIECE_BYTES = 65_536;
-
-/** One sync of a whole backup would hold up the syncs of a log on the same disk. */
-const SYNC_BYTES = 4_194_304;
 
 /** A scheduled backup, as its file name describes it. */
 export interface ScheduledBackup {

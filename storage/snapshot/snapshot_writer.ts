@@ -110,5 +110,5 @@ export interface SnapshotWriterOptions {
 /** Stands for the digest until it is known; the header keeps its length. */
 const DIGEST_PLACEHOLDER = "0".repeat(64);
 
-/** Bytes between two syncs. A sync of the log waits for a running sync of the snapshot. */
-const SYNC_BYTES = 524_288;
+/** Bytes between two syncs of a snapshot or a backup. A sync of the log waits for a running one. */
+export const SYNC_BYTES = 524_288;
