@@ -62,3 +62,23 @@ needs(NETWORK_NAMESPACES).test(
     });
   },
 );
+
+needs(NETWORK_NAMESPACES).test(
+  "a TLS connection that is closed in its handshake keeps its socket",
+  async () => {
+    const kept = await resultOfScript(
+      `const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+    const countOpen = () => [...Deno.readDirSync("/proc/self/fd")].length;
+    const before = countOpen();
+    for (let count = 0; count < 50; count++) {
+      const connection = await Deno.connectTls(listener.addr);
+      const handshake = connection.handshake().catch(() => {});
+      connection.close();
+      await handshake;
+    }
+    console.log(countOpen() - before);`,
+      { flags: ["--allow-all"] },
+    ) as number;
+    assertFault(kept >= 50, { "transport/tls/connect.ts": "awaitGreeting can go" });
+  },
+);

@@ -37,6 +37,7 @@ export async function connectTls(url: string, options: ConnectTlsOptions): Promi
   const { ca, cert, key, protocol, signal } = options;
   const address = addressOf(url);
   if (ca === undefined) {
+    await awaitGreeting(address, signal);
     return await systemLookups.accompany(address, signal, () => connectByRuntime(address, options));
   }
   await loadSignatures();
@@ -97,6 +98,25 @@ export async function handshakeAsClient(
   } catch (error) {
     socket.destroy();
     throw error;
+  }
+}
+
+/**
+ * Waits until a server answers a handshake, on a connection that carries nothing else. Deno's own TLS keeps
+ * its socket until the handshake ends, even after `close`, so each dial of a frozen server would leave one.
+ *
+ * @throws {Error} if the TCP connection fails, or the signal aborts
+ */
+async function awaitGreeting(address: Address, signal: AbortSignal): Promise<void> {
+  const plain = await connectTcp(address, signal);
+  const name = isIP(address.host) === 0 ? { servername: address.host } : {};
+  try {
+    (await handshakeAsClient({ ...address, ...name, socket: plain }, signal)).destroy();
+  } catch {
+    // A refusal is an answer, too. The real attempt explains it.
+    signal.throwIfAborted();
+  } finally {
+    plain.destroy();
   }
 }
 
