@@ -5,6 +5,7 @@
  * @module
  */
 
+export { LOOKUP_MS_MAX, setDialTimer, type TimedDial } from "./dial_timer.ts";
 export type { IntroductionRounds } from "./introducer.ts";
 export type { Introduction, IntroductionExchange, ProvenIntroduction } from "./introduction.ts";
 export { systemLookups, UnansweredLookupError } from "./lookup.ts";

@@ -1,5 +1,6 @@
 // The rounds in which a node introduces itself, and their sockets.
 
+import { setDialTimer } from "./dial_timer.ts";
 import type { Handshake, HandshakeIo } from "./handshake_session.ts";
 import { acceptIntroduction, dialIntroduction, type IntroductionExchange } from "./introduction.ts";
 import type { LinkContext } from "./peer_link.ts";
@@ -83,7 +84,11 @@ export class Introducer {
       forget();
       closingSockets.terminate(socket);
     };
-    const cancelTimer = timers.setTimer(limits.handshakeMsMax, end);
+    const cancelTimer = setDialTimer(timers, {
+      limitMs: limits.handshakeMsMax,
+      isLookingUp: () => socket.isLookingUp?.() ?? false,
+      onTimeout: end,
+    });
     this.#attempts.set(url, end);
     const io: HandshakeIo = {
       send: (bytes) => socket.send(bytes),

@@ -75,12 +75,20 @@ export class SharedLookups {
         if (signal.aborted) throw error;
       });
     }
-    const results: (Error | null)[] = [];
-    using _ = this.#join(address, signal, (error) => results.push(error));
+    using waits = new DisposableStack();
+    let unanswered: Error | undefined;
+    // A lookup that runs already ends sooner than that of the attempt, so the next one takes its place.
+    let isOlder = this.#lookups.has(keyOf(address));
+    const onLookedUp: Waiter = (error) => {
+      if (error instanceof UnansweredLookupError && this.isAwaitedBy(signal)) unanswered = error;
+      if (isOlder && !signal.aborted) waits.use(this.#join(address, signal, onLookedUp));
+      isOlder = false;
+    };
+    waits.use(this.#join(address, signal, onLookedUp));
     try {
       return await attempt();
     } catch (error) {
-      throw results[0] instanceof UnansweredLookupError ? results[0] : error;
+      throw unanswered ?? error;
     }
   }
 

@@ -5,7 +5,7 @@ import type { BackoffLimits } from "./backoff.ts";
 
 /** The timeouts and limits of a mesh. */
 export interface MeshLimits extends BackoffLimits {
-  /** Longest time from dialing, or from an accepted socket, to the end of the handshake. */
+  /** Longest time from dialing, or from an accepted socket, to the end of the handshake, without DNS. */
   readonly handshakeMsMax: number;
   /** Most accepted sockets whose handshake has not ended. */
   readonly pendingHandshakesMax: number;

@@ -7,6 +7,7 @@ import { Backoff } from "./backoff.ts";
 import { Channel, type ChannelContext } from "./channel.ts";
 import type { Handshake, HandshakeResult } from "./handshake_session.ts";
 import type { ClosingSockets } from "./closing_sockets.ts";
+import { setDialTimer } from "./dial_timer.ts";
 import { dialHandshake, type Identity } from "./handshake.ts";
 import { type LinkAction, type LinkEvent, type LinkPhase, stepLink } from "./link_state.ts";
 import { type DialPeer, type PeerSocket, peerUrlOf } from "./peer_socket.ts";
@@ -248,19 +249,14 @@ export class PeerLink {
   }
 
   #connect(): void {
-    const { dial, limits } = this.#context;
+    const { dial } = this.#context;
     const { otherUrls = [], mustBeDialed = false } = this.#peer;
     const urls = [this.#peer.url, ...mustBeDialed ? [] : otherUrls];
     const url = this.#foundUrl ?? urls[this.#attemptCount++ % urls.length] ?? this.#peer.url;
     this.#wasFound = this.#foundUrl !== null;
     this.#foundUrl = null;
     this.#dialedUrl = url;
-    this.#setTimer(limits.handshakeMsMax, () => {
-      const within = `within ${limits.handshakeMsMax} ms`;
-      if (this.#socket?.isLookingUp?.()) {
-        this.#fail(`DNS did not answer for ${url} ${within}`, true);
-      } else this.#fail(`Peer did not respond ${within}`);
-    });
+    this.#limitDial(url);
     try {
       this.#socket = dial(peerUrlOf(url));
     } catch (error) {
@@ -271,6 +267,25 @@ export class PeerLink {
       onOpen: () => this.#on("connected"),
       onMessage: (bytes) => this.#handshake?.onFrame(bytes),
       onClose: (reason) => this.#onGone(reason),
+    });
+  }
+
+  #limitDial(url: string): void {
+    const { timers, limits: { handshakeMsMax: limitMs } } = this.#context;
+    const isLookingUp = () => this.#socket?.isLookingUp?.() ?? false;
+    const slowLookup = `DNS did not answer for ${url} within ${limitMs} ms`;
+    this.#cancelTimer();
+    this.#cancelTimer = setDialTimer(timers, {
+      limitMs,
+      isLookingUp,
+      onSlowLookup: () => {
+        this.#failure = { reason: slowLookup, refused: true };
+        this.#maybeReportFailure();
+      },
+      onTimeout: () => {
+        if (isLookingUp()) this.#fail(slowLookup, true);
+        else this.#fail(`Peer did not respond within ${limitMs} ms`);
+      },
     });
   }
 

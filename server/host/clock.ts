@@ -1,4 +1,4 @@
-// Pauses, repeating timers and timeouts on a host's clock.
+// Pauses and repeating timers on a host's clock.
 
 import type { Instant } from "@raftkv/core";
 import type { Timers } from "@raftkv/transport";
@@ -68,18 +68,3 @@ function nextRoundMs(clock: Clock, intervalMs: number): number {
 }
 
 const GRID_MS = 500;
-
-/** A time limit. Disposing of it cancels its timer. */
-export interface Timeout extends Disposable {
-  /** Is aborted with a `TimeoutError` when the time is up. */
-  readonly signal: AbortSignal;
-}
-
-/** Starts a time limit. */
-export function startTimeout(clock: Clock, delayMs: number): Timeout {
-  const controller = new AbortController();
-  const timer = clock.setTimer(delayMs, () => {
-    controller.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError"));
-  });
-  return { signal: controller.signal, [Symbol.dispose]: () => timer.cancel() };
-}

@@ -103,9 +103,27 @@ export interface Network {
    */
   listen(address: PortAddress): Port;
   /** Sends a request like the standard `fetch`. An `http:` request passes no proxy. */
-  fetch(url: string, init: RequestInit, certificates: DialCertificates | null): Promise<Response>;
+  fetch(
+    url: string,
+    init: OutgoingRequest,
+    certificates: DialCertificates | null,
+  ): Promise<Response>;
+  /** Whether the `fetch` that was given this signal still waits for DNS. */
+  isLookingUp(signal: AbortSignal): boolean;
   /** Opens a WebSocket to a peer's `ws:` or `wss:` URL. Its handlers receive the result. */
   dialPeer(url: string, certificates: DialCertificates | null, extras?: DialExtras): PeerSocket;
+}
+
+/** A request to another node. */
+export interface OutgoingRequest {
+  /** `GET` if not given. */
+  readonly method?: string;
+  /** Its headers, by name. */
+  readonly headers: Readonly<Record<string, string>>;
+  /** Its body, if it has one. */
+  readonly body?: string;
+  /** Ends the request. */
+  readonly signal: AbortSignal;
 }
 
 /** The address of a port. */

@@ -1,7 +1,8 @@
 // The ports and connections of this machine.
 
-import { addressOf, dialWsWith, systemLookups } from "@raftkv/transport/internal";
+import { addressOf, dialWsWith, hasTls, systemLookups } from "@raftkv/transport/internal";
 import { type IncomingConnection, type Network, type PortAddress, PortTakenError } from "./host.ts";
+import { fetchPlain } from "./system_plain_fetch.ts";
 import { directWay } from "./system_proxy_bypass.ts";
 
 /** The network of this machine. */
@@ -16,13 +17,14 @@ export const systemNetwork: Network = {
     };
   },
   async fetch(url, init, certificates) {
+    if (!hasTls(url)) return await fetchPlain(url, init);
     using way = directWay(url, certificates ?? undefined);
-    const signal = init.signal ?? new AbortController().signal;
     const send = () => fetch(url, { ...init, ...way });
-    const response = await systemLookups.accompany(addressOf(url), signal, send);
+    const response = await systemLookups.accompany(addressOf(url), init.signal, send);
     // The body must arrive before its client is closed.
     return response.body === null ? response : new Response(await response.bytes(), response);
   },
+  isLookingUp: (signal) => systemLookups.isAwaitedBy(signal),
   dialPeer: (url, certificates, extras = {}) => dialWsWith(url, certificates ?? {}, extras),
 };
 

@@ -14,6 +14,7 @@ import {
   type NodeId,
 } from "@raftkv/core/raft";
 import type { EmptyNode, Survey } from "@raftkv/core/replica";
+import { LOOKUP_MS_MAX } from "@raftkv/transport/internal";
 import type { NodeConfig } from "../config/config.ts";
 import { isDialable } from "../config/cluster_list.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
@@ -204,7 +205,8 @@ async function askToHeal(
 ): Promise<Joined | string> {
   const { url, name, run } = request;
   const heal = name === undefined ? { url } : { url, name };
-  const asking = { ...request, timeoutMs: REQUEST_MS };
+  // The member looks this node up, and meets it at its URL.
+  const asking = { ...request, timeoutMs: REQUEST_MS + LOOKUP_MS_MAX };
   let result = await askMembers(memberUrl, { ...asking, body: { heal: { ...heal, run } } });
   // An earlier release does not know the field.
   if (result.kind === "refused" && result.error.code === "invalid_body") {

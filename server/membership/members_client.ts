@@ -4,13 +4,13 @@ import type { FailureBody, MembersAnswer, MembersBody } from "@raftkv/core/api";
 import type { MemberList } from "@raftkv/core/internal";
 import type { Member, NodeId } from "@raftkv/core/raft";
 import type { RosterAnswer } from "@raftkv/core/replica";
-import { UnansweredLookupError } from "@raftkv/transport/internal";
+import { setDialTimer, type TimedDial, UnansweredLookupError } from "@raftkv/transport/internal";
 import * as z from "zod";
 import { parseBaseUrl, parseNodeId } from "../config/cluster_list.ts";
 import { explainTlsFailure } from "../config/tls_failure.ts";
 import type { Credentials } from "../auth/credentials.ts";
 import { memberTokenOf } from "../auth/tokens.ts";
-import { startTimeout } from "../host/clock.ts";
+import { meshTimersOn } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
 import type { RunAtUrl } from "../service/services.ts";
 
@@ -53,7 +53,10 @@ export interface MembersClientOptions {
 }
 
 interface MembersRequest extends MembersClientOptions {
+  /** The time for the answer. The wait for DNS does not count. */
   readonly timeoutMs: number;
+  /** A shorter limit, after which the caller goes on. The request stays open for a late answer. */
+  readonly patience?: Pick<TimedDial, "limitMs" | "onTimeout">;
   /** Whether the node may answer from its own state, without a leader. */
   readonly isStale?: boolean;
   readonly body?: MembersBody;
@@ -82,19 +85,26 @@ export async function runAt(url: string, request: MembersRequest): Promise<RunAt
 
 async function send(
   memberUrl: string,
-  { host, timeoutMs, credentials, signal, isStale = false, body }: MembersRequest,
+  { host, timeoutMs, patience, credentials, signal, isStale = false, body }: MembersRequest,
   headers: Readonly<Record<string, string>>,
 ): Promise<{ readonly headers: Headers; readonly text: string } | { readonly reason: string }> {
   const url = credentials?.secured(memberUrl) ?? memberUrl;
   const init = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
   const consistency = isStale ? "&consistency=stale" : "";
-  using timeout = startTimeout(host.clock, timeoutMs + TRANSFER_MS);
+  const timeout = new AbortController();
+  const ended = AbortSignal.any([signal, timeout.signal]);
+  const timers = meshTimersOn(host.clock);
+  const isLookingUp = () => host.network.isLookingUp(ended);
+  const limitMs = timeoutMs + TRANSFER_MS;
+  using limits = new DisposableStack();
+  limits.defer(setDialTimer(timers, { limitMs, isLookingUp, onTimeout: () => timeout.abort() }));
+  if (patience !== undefined) limits.defer(setDialTimer(timers, { ...patience, isLookingUp }));
   try {
     const at = `${url}/cluster/members?timeout=${timeoutMs}ms${consistency}`;
     const response = await host.network.fetch(at, {
       ...init,
       headers,
-      signal: AbortSignal.any([signal, timeout.signal]),
+      signal: ended,
     }, credentials?.certificates ?? null);
     return { headers: response.headers, text: await response.text() };
   } catch (error) {

@@ -10,6 +10,7 @@ import { meshTimersOn, sleep } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
 import { seededRandom } from "../host/random.ts";
 import { introductionPauseMs } from "./introductions.ts";
+import { runAt } from "./members_client.ts";
 
 /** An empty node that listens. */
 export interface OldPeersOptions {
@@ -67,11 +68,18 @@ export class OldPeers implements AsyncDisposable {
 
   /** Resolves once an old peer has dialled, or one that runs would have. */
   async listen(): Promise<void> {
-    const { host, timing, signal } = this.#options;
+    const { host, credentials, node, timing, signal } = this.#options;
     // An attempt that began while this host was silent has to time out first.
     const waitMs = MESH_LIMITS.handshakeMsMax + 2 * introductionPauseMs(timing);
-    await sleep(host.clock, waitMs, AbortSignal.any([signal, this.#heard.signal]))
-      .catch(() => signal.throwIfAborted());
+    const ended = AbortSignal.any([signal, this.#heard.signal]);
+    try {
+      // The peers must look this node up first. A request to its own URL takes about as long.
+      await runAt(node.url, { host, credentials, timeoutMs: 0, signal: ended });
+      await sleep(host.clock, waitMs, ended);
+    } catch (error) {
+      if (!ended.aborted) throw error;
+      signal.throwIfAborted();
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

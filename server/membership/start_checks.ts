@@ -55,9 +55,18 @@ function isInDoubt(own: ListedNode): boolean {
 export function askWhileEmpty(guard: SecondStoreGuard, node: CheckingNode): void {
   const { host: { clock }, timing, signal, onVerdict } = node;
   const ask = async ({ id: member, url }: Member) => {
+    const patience = {
+      limitMs: timing.electionTimeoutMsMin,
+      onTimeout: () => guard.onAnswer(member, null),
+    };
     while (guard.membersToAsk.length > 0) {
       // Every release answers a stale read, also without a leader.
-      const result = await askMembers(url, { ...node, timeoutMs: ROSTER_MS, isStale: true });
+      const result = await askMembers(url, {
+        ...node,
+        timeoutMs: ROSTER_MS,
+        patience,
+        isStale: true,
+      });
       if (result.kind === "keeps_data") {
         const { clusterId } = result;
         onVerdict(judge({ kind: "kept_data", own: guard.roster, member, clusterId }));
@@ -66,12 +75,8 @@ export function askWhileEmpty(guard: SecondStoreGuard, node: CheckingNode): void
       await sleep(clock, timing.electionTimeoutMsMin / 2, signal);
     }
   };
-  if (guard.membersToAsk.length === 0) return;
   // They reject when the node stops.
-  void Promise.allSettled([
-    ...guard.membersToAsk.map(ask),
-    sleep(clock, timing.electionTimeoutMsMin, signal).then(() => guard.onWaitOver()),
-  ]);
+  void Promise.allSettled(guard.membersToAsk.map(ask));
 }
 
 const LISTED_MS = 500;

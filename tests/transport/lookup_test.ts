@@ -72,6 +72,20 @@ Deno.test("an attempt with a lookup of its own waits only for one that is overdu
   assertEquals(attempts, 3);
 });
 
+Deno.test("an attempt waits for DNS until a lookup has ended that is no older than its own", async () => {
+  const { lookups, running, lookUp } = silentDns();
+  const older = lookUp("a.test");
+  const { signal } = new AbortController();
+  const end = Promise.withResolvers<void>();
+  const attempt = lookups.accompany({ host: "a.test", port: 1 }, signal, () => end.promise);
+  running[0]!.end();
+  assertEquals(lookups.isAwaitedBy(signal), true);
+  running[1]!.end();
+  assertEquals([lookups.isAwaitedBy(signal), running.length], [false, 2]);
+  end.resolve();
+  await Promise.all([older, attempt]);
+});
+
 Deno.test("the permission for a name and a port is enough to dial them", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = listener.addr;

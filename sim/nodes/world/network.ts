@@ -67,6 +67,10 @@ export class Network {
   readonly silent = new Set<string>();
   /** The time that a packet may take beyond the usual. */
   extraMsMax = 0;
+  /** The time that the link of a machine adds to each packet in either direction, by its address. */
+  readonly delaysMs = new Map<string, number>();
+  /** The time for which a machine waits for DNS before each connection, by its address. */
+  readonly lookupsMs = new Map<string, number>();
   readonly #world: World;
   readonly #dice: Dice;
   readonly #latencyMs: number;
@@ -125,7 +129,7 @@ export class Network {
   async connect(process: Process, { hostname, host }: URL): Promise<Socket> {
     const there = this.#routeOf(process.address, hostname);
     const back = this.#routeOf(hostname, process.address);
-    await process.wait(there.latencyMs());
+    await process.wait((this.lookupsMs.get(process.address) ?? 0) + there.latencyMs());
     for (let pauseMs = SYN_MS_MIN; !there.isOpen() || !back.isOpen(); pauseMs *= 2) {
       if (pauseMs > SYN_MS_MAX) throw new Error("Connection timed out (os error 110)");
       await process.wait(pauseMs);
@@ -149,7 +153,9 @@ export class Network {
     return {
       isOpen: () => this.reaches(from, to),
       bottleneck: () => this.#slowLinks.get(to)?.down ?? this.#slowLinks.get(from)?.up,
-      latencyMs: () => this.#latencyMs * dice.between(0.5, 1.5) + dice.between(0, this.extraMsMax),
+      latencyMs: () =>
+        this.#latencyMs * dice.between(0.5, 1.5) + dice.between(0, this.extraMsMax) +
+        (this.delaysMs.get(from) ?? 0) + (this.delaysMs.get(to) ?? 0),
       packetBytes: (sizeBytes) =>
         dice.chance(SPLIT_SHARE) ? Math.ceil(dice.between(0.01, 1) * sizeBytes) : sizeBytes,
     };

@@ -46,6 +46,14 @@ export function virtualHost(
 const GIB = 2 ** 30;
 
 function networkOf(process: Process, network: Network): Host["network"] {
+  const http = new HttpClient(network, process, "single");
+  const lookups = new WeakMap<AbortSignal, () => boolean>();
+  /** Returns a function that says whether a connection which begins now still waits for DNS. */
+  const beginLookup = () => {
+    let isPending = network.lookupsMs.has(process.address);
+    if (isPending) process.after(network.lookupsMs.get(process.address)!, () => isPending = false);
+    return () => isPending;
+  };
   return {
     listen(address) {
       const port = network.listen(process, address.port);
@@ -59,10 +67,15 @@ function networkOf(process: Process, network: Network): Host["network"] {
         close: () => port.close(),
       };
     },
-    fetch: new HttpClient(network, process, "single").fetch,
+    fetch(url, init) {
+      lookups.set(init.signal, beginLookup());
+      return http.fetch(url, init);
+    },
+    isLookingUp: (signal) => lookups.get(signal)?.() ?? false,
     dialPeer(url) {
       const webSocket = new VirtualWebSocket(network, process, { url });
-      return peerSocketOfWs(webSocket, (onRead) => webSocket.on("read", onRead));
+      const socket = peerSocketOfWs(webSocket, (onRead) => webSocket.on("read", onRead));
+      return Object.assign(socket, { isLookingUp: beginLookup() });
     },
   };
 }

@@ -1,7 +1,7 @@
 // Pauses, repetitions and time limits follow the host's clock, and leave no timer behind.
 
-import { assert, assertEquals, assertRejects } from "@std/assert";
-import { repeat, sleep, startTimeout } from "../../../server/host/clock.ts";
+import { assertEquals, assertRejects } from "@std/assert";
+import { repeat, sleep } from "../../../server/host/clock.ts";
 import type { ClientSocket } from "../../../server/listener/client_socket.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
@@ -30,16 +30,6 @@ Deno.test("a repeating timer rings until it is cancelled, also by its own callba
   });
   clock.advance(100);
   assertEquals([times, clock.timerCount], [[10, 20, 30], 0]);
-});
-
-Deno.test("a time limit aborts its signal, unless it was disposed of", () => {
-  const clock = new ManualClock();
-  const [kept, disposed] = [startTimeout(clock, 10), startTimeout(clock, 10)];
-  clock.advance(9);
-  assert(!kept.signal.aborted);
-  disposed[Symbol.dispose]();
-  clock.advance(1);
-  assertEquals([kept.signal.reason.name, disposed.signal.aborted], ["TimeoutError", false]);
 });
 
 Deno.test("the host's clock ends a WebSocket whose client does not confirm the close", async () => {

@@ -108,7 +108,8 @@ const STRICT_CLIENTS: Record<string, Client> = {
 };
 
 const FETCH_CLIENTS: Record<string, Client> = {
-  "a node that asks for members": (url, ca) => systemHost.network.fetch(url, {}, { ca }),
+  "a node that asks for members": (url, ca) =>
+    systemHost.network.fetch(url, { headers: {}, signal: new AbortController().signal }, { ca }),
   "the client": (url, ca) => {
     const transport = transportOf({ endpoints: [url], tls: { ca } });
     return transport.fetch(url, { method: "GET", headers: {} } as never).finally(transport.close);

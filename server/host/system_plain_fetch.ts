@@ -1,0 +1,34 @@
+// Sends a request without TLS on a connection of its own, which passes no proxy. `fetch` avoids a proxy
+// only at the price of two lookups in a row, of which it shares neither with the node's other dials.
+
+import { type IncomingMessage, request } from "node:http";
+import { arrayBuffer } from "node:stream/consumers";
+import { addressOf, connectTcp } from "@raftkv/transport/internal";
+import type { OutgoingRequest } from "./host.ts";
+
+/**
+ * Returns the whole response from an `http:` URL.
+ *
+ * @throws {Error} if the connection fails, or the signal aborts
+ */
+export async function fetchPlain(
+  url: string,
+  { body, ...options }: OutgoingRequest,
+): Promise<Response> {
+  const socket = await connectTcp(addressOf(url), options.signal);
+  try {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      request(url, { ...options, createConnection: () => socket }, resolve).on("error", reject).end(
+        body,
+      );
+    });
+    const bytes = await arrayBuffer(response);
+    const headers = Object.entries(response.headers).map(([name, value]) => [name, `${value}`]);
+    return new Response(bytes.byteLength === 0 ? null : bytes, {
+      status: response.statusCode!,
+      headers,
+    });
+  } finally {
+    socket.destroy();
+  }
+}

@@ -1,0 +1,37 @@
+import { assertEquals } from "@std/assert";
+import { DEFAULT_TIMING, type LogIndex, type NodeId } from "@raftkv/core/raft";
+import { type Input, SecondStoreGuard } from "@raftkv/core/replica";
+import type { Network } from "../../../server/host/host.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
+import { askWhileEmpty } from "../../../server/membership/start_checks.ts";
+import { ManualClock } from "../../support/host.ts";
+
+Deno.test("an empty node waits for a silent member from the end of its lookup on", () => {
+  const clock = new ManualClock();
+  const members = ["n1", "n2"].map((id) => ({ id: id as NodeId, url: `http://${id}.test` }));
+  const passed: Input[] = [];
+  const guard = new SecondStoreGuard({
+    clusterId: "cluster",
+    incarnation: undefined,
+    replica: { id: members[0]!.id, members, configurationIndex: 0 as LogIndex },
+    push: (input) => passed.push(input),
+    onFenced() {},
+  });
+  const network: Network = {
+    ...systemHost.network,
+    fetch: () => new Promise(() => {}),
+    isLookingUp: () => clock.nowMs() <= 5_000,
+  };
+  askWhileEmpty(guard, {
+    host: { ...systemHost, clock, network },
+    timing: DEFAULT_TIMING,
+    signal: new AbortController().signal,
+    onEvent() {},
+    onVerdict() {},
+  });
+  guard.onMessage({ kind: "tick" });
+  clock.advance(5_900);
+  assertEquals(passed, []);
+  clock.advance(100);
+  assertEquals(passed, [{ kind: "tick" }]);
+});

@@ -1,0 +1,22 @@
+import { assertEquals } from "@std/assert";
+import { setDialTimer } from "../../transport/dial_timer.ts";
+import { VirtualNet } from "./virtual.ts";
+
+/** Returns the time at which a dial with a limit of 2 s is given up, after a lookup of this length. */
+async function timeoutAfter(lookupMs: number): Promise<number> {
+  const { timers } = new VirtualNet();
+  let passedMs = 0;
+  let isOver = false;
+  setDialTimer(timers, {
+    limitMs: 2_000,
+    isLookingUp: () => passedMs < lookupMs,
+    onTimeout: () => isOver = true,
+  });
+  for (; !isOver; passedMs += 100) await timers.advance(100);
+  return passedMs;
+}
+
+Deno.test("up to ten seconds of a lookup do not count against a dial", async () => {
+  const timeoutsMs = await Promise.all([0, 5_000, Infinity].map(timeoutAfter));
+  assertEquals(timeoutsMs, [2_000, 7_000, 12_000]);
+});

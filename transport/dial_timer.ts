@@ -1,0 +1,37 @@
+// The time limit of an attempt to reach a peer. The wait for DNS does not count, since a peer that was
+// not yet asked cannot have been silent.
+
+import type { Timers } from "./timers.ts";
+
+/** The longest wait for DNS that does not count. A resolver loses five seconds to each dead name server. */
+export const LOOKUP_MS_MAX = 10_000;
+
+/** The timer looks at the lookup after each of so many parts of its limit. */
+const PARTS = 4;
+
+/** An attempt and its limit. */
+export interface TimedDial {
+  readonly limitMs: number;
+  /** Whether the attempt still waits for DNS. */
+  readonly isLookingUp: () => boolean;
+  /** Called when the lookup alone has taken `limitMs`. The attempt goes on. */
+  readonly onSlowLookup?: () => void;
+  readonly onTimeout: () => void;
+}
+
+/** Starts the timer of an attempt, and returns the function that cancels it. */
+export function setDialTimer(timers: Timers, dial: TimedDial): () => void {
+  const partMs = dial.limitMs / PARTS;
+  let lookupParts = 0;
+  let countedParts = 0;
+  const onPartOver = () => {
+    const isExcused = lookupParts * partMs < LOOKUP_MS_MAX && dial.isLookingUp();
+    if (isExcused) lookupParts++;
+    else countedParts++;
+    if (countedParts === PARTS) return dial.onTimeout();
+    cancel = timers.setTimer(partMs, onPartOver);
+    if (isExcused && lookupParts === PARTS) dial.onSlowLookup?.();
+  };
+  let cancel = timers.setTimer(partMs, onPartOver);
+  return () => cancel();
+}
