@@ -22,6 +22,7 @@ import {
 import { type AtomicWriteOutput, STATUS } from "@raftkv/core/kv-connect";
 import { Semaphore } from "../flow/mod.ts";
 import { execute } from "../service/calls/service_call.ts";
+import { TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 import { type DatabaseCall, type DatabaseNode, read } from "./call.ts";
 import { versionstampOf } from "./entries.ts";
 import { SessionPool } from "./session_pool.ts";
@@ -40,8 +41,10 @@ export class AtomicWrites {
 
   constructor(node: DatabaseNode) {
     this.#node = node;
+    // Unlike a write, a second attempt would not share the entry of the first, and lose its late result.
     const open = async () =>
-      (await this.#propose<SessionOpened>({ kind: "open_session" }, NODE, ATTEMPT_MS)).session;
+      (await this.#propose<SessionOpened>({ kind: "open_session" }, NODE, TIMEOUT_MS_DEFAULT))
+        .session;
     this.#sessions = new SessionPool(open, node.service.host.clock);
   }
 
