@@ -34,7 +34,8 @@ export const healthCommand: Command = {
     "one leader. A cluster with a full disk or memory quota refuses writes, but still serves reads " +
     "and deletes: to fail then too, use --fail-on critical.",
     "Then lists the findings, each with its remedy: silent members, cut links, versions, clocks, " +
-    "contents, certificates, quota, memory, disks, slow syncs, backups and open ports. Findings " +
+    "contents, certificates, quota, memory, disks, slow or pending syncs, members that do not " +
+    "advance, backups and open ports. Findings " +
     "cover all members, and need a token if the cluster requires one. Without it, --fail-on fails.",
   ],
   examples: [
@@ -143,4 +144,5 @@ const REFUSALS: Readonly<Record<WriteRefusal, string>> = {
   no_leader: "no leader",
   quota_exceeded: "memory quota full",
   storage_full: "disk of the leader or of a majority full",
+  timeout: "the leader commits nothing",
 };

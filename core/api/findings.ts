@@ -10,6 +10,7 @@ import { describeAge } from "./backups.ts";
 import type { Finding, Onset } from "./finding.ts";
 import { CLOCK_SKEW_MS_MAX, type ClusterStatusAnswer, type HostJson } from "./json.ts";
 import { describeMemory } from "./memory.ts";
+import { stallFindings } from "./stall_findings.ts";
 import { HIGH_PART } from "../kv/memory/quota.ts";
 
 export type { Finding, Onset };
@@ -18,6 +19,7 @@ export type { Finding, Onset };
 export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
   const all = [
     ...differentContents(status),
+    ...stallFindings(status),
     ...[silentMembers, waitingLearners, versions, clocks, smallHosts, quota, backupFindings]
       .flatMap((check) => check(status)),
     ...[certificate, credentials, processMemory, disk, unsavedState, syncs, openPort].flatMap((
@@ -60,7 +62,7 @@ const DAY_MS = 86_400_000;
 const EXPIRY_WARNING_MS = 30 * DAY_MS;
 const EXPIRY_CRITICAL_MS = 7 * DAY_MS;
 
-/** A leader whose syncs take longer than a heartbeat begins to lose elections. */
+/** Every write waits for a sync, which a sound disk finishes in a small part of this time. */
 const SYNC_MS_MAX = 100;
 
 /** A node with a full store stays below 80% of its memory, except in a burst of large requests. */

@@ -56,6 +56,21 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} takes more than 250 ms for 1% of its syncs"
+      - alert: RaftKVDiskStalled
+        expr: raftkv_disk_sync_pending_seconds > 10
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} does not finish a sync"
+      - alert: RaftKVPeerStalled
+        expr: raftkv_network_peer_stalled_seconds > 30
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.peer }} has stopped storing the entries of its leader"
+      - alert: RaftKVNoCommits
+        expr: raftkv_server_commit_pending_seconds > 10
+        labels: { severity: critical }
+        annotations:
+          summary: "Writes wait at {{ $labels.instance }}, and none commits"
       - alert: RaftKVDiskFull
         expr: raftkv_disk_full == 1
         labels: { severity: critical }

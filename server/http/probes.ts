@@ -91,19 +91,27 @@ export function checkRoutes(): Hono<ApiEnv<ServingNode>> {
 
 /** Returns the reason for which a node should get no requests, if it has one. */
 export async function whyNotReady({ service, reports }: ProbedNode): Promise<string | undefined> {
-  const reason = reports.health().reason ?? await readFailureOf(service, "linearizable");
+  const { reason: trouble } = reports.health();
+  // A leader that commits nothing may be the last node that serves reads.
+  const mayRead = trouble === undefined || trouble === "no_commits";
+  const reason = mayRead ? await readFailureOf(service, "linearizable") : trouble;
   // The cluster lacks a voter until then, so a rolling restart must not go on.
   const isWaiting = isReplacing(service.membership().configuration, service.nodeId);
   return reason ?? (isWaiting ? "not_voting" : undefined);
 }
+
+/**
+ * A follower's read takes up to four round trips, and may wait for its disk. The probes in deploy/ wait for
+ * two seconds.
+ */
+const READ_MS_MAX = 1_800;
 
 function readFailureOf(
   node: ServingNode,
   consistency: "linearizable" | "stale",
 ): Promise<string | undefined> {
   return new Promise((resolve) =>
-    // Kubernetes waits for a second.
-    node.readThen({ consistency }, { timeoutMs: 800 }, {
+    node.readThen({ consistency }, { timeoutMs: READ_MS_MAX }, {
       resolve: () => resolve(undefined),
       reject: (thrown) => resolve(apiErrorOf(thrown).code),
     })

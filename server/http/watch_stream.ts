@@ -77,7 +77,7 @@ function watchStream(
     async pull(controller) {
       let notice = await session.next(bookmarkMs);
       for (; notice.kind === "idle"; notice = await session.next(bookmarkMs)) {
-        const { leaderId } = service.status();
+        const leaderId = service.servingLeaderId;
         if (leaderId === null || session.isEnded) break;
         const told = session.revisionOf(watch);
         if (told <= service.events.revision) return controller.enqueue(bookmark(told, leaderId));

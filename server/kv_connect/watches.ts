@@ -38,7 +38,7 @@ export async function openWatch(
       isFirst = false;
       if (session.isClosed) return;
       // A node without a leader may miss writes, so its clients must go.
-      const isCutOff = isIdle && service.status().leaderId === null;
+      const isCutOff = isIdle && service.servingLeaderId === null;
       if (session.isEnded || isCutOff || guard.check(caller, keys) !== null) {
         close();
         return controller.close();

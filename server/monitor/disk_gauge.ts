@@ -15,7 +15,9 @@ const INTERVAL_MS = 5_000;
 export class DiskGauge {
   readonly #host: Host;
   #latest: DiskSpace | null = null;
+  /** Infinite during a measurement, so that a disk that hangs holds only one thread. */
   #dueMs = 0;
+  readonly #waiters = new Set<() => void>();
 
   constructor(host: Host) {
     this.#host = host;
@@ -29,6 +31,19 @@ export class DiskGauge {
     return this.#latest;
   }
 
+  /** Returns the present size of the directory, or the last known one if the disk is too slow. */
+  async usedBytes(directory: string | null, waitMsMax: number): Promise<number | null> {
+    if (directory === null) return 0;
+    if (this.#dueMs !== Infinity) void this.#measure(directory);
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = this.#host.clock.setTimer(waitMsMax, resolve);
+    this.#waiters.add(resolve);
+    await promise;
+    timer.cancel();
+    this.#waiters.delete(resolve);
+    return this.#latest?.usedBytes ?? null;
+  }
+
   async #measure(directory: string): Promise<void> {
     const { clock, disk } = this.#host;
     this.#dueMs = Infinity;
@@ -40,6 +55,7 @@ export class DiskGauge {
       // The directory cannot be read while the process is out of descriptors.
     }
     this.#dueMs = clock.nowMs() + INTERVAL_MS;
+    for (const wake of this.#waiters) wake();
   }
 }
 

@@ -1,12 +1,20 @@
 // The counters of a node. Its parts write them, and `/metrics` reads them.
 
 import { DiskGauge } from "./disk_gauge.ts";
+import type { NodeEvent } from "./node_events.ts";
 import { Onsets } from "./onsets.ts";
 import { Histogram } from "./prometheus.ts";
 import { RecentEvents } from "./recent_events.ts";
 import { type RequestLog, RouteMonitor } from "./route_monitor.ts";
 import { Sampler } from "./sampler.ts";
+import { Stalls } from "./stalls.ts";
 import type { Clock, Host, MemoryLimits } from "../host/host.ts";
+
+/** Options of a monitor. */
+interface MonitorOptions extends Partial<Pick<Monitor, "memoryLimits" | "onRequest">> {
+  /** Receives the beginning and the end of each stall. */
+  readonly onEvent?: (event: NodeEvent) => void;
+}
 
 /** The counters of one node. */
 export class Monitor implements RequestLog {
@@ -16,6 +24,7 @@ export class Monitor implements RequestLog {
   /** The limits of the process. */
   readonly memoryLimits: MemoryLimits;
   readonly onsets: Onsets;
+  readonly stalls: Stalls;
   readonly recentEvents = new RecentEvents();
   readonly sampler: Sampler = new Sampler(this);
   /** The time of the monotonic clock at which the node last applied an entry; null before the first. */
@@ -27,12 +36,13 @@ export class Monitor implements RequestLog {
   readonly #routes = new Map<string, Map<string, RouteMonitor>>();
   readonly #clock: Clock;
 
-  constructor(host: Host, options: Partial<Pick<Monitor, "memoryLimits" | "onRequest">> = {}) {
+  constructor(host: Host, options: MonitorOptions = {}) {
     this.memoryLimits = options.memoryLimits ?? host.resources.memoryLimits();
     this.onRequest = options.onRequest ?? null;
     this.#clock = host.clock;
     this.disk = new DiskGauge(host);
     this.onsets = new Onsets(host.clock);
+    this.stalls = new Stalls((event) => options.onEvent?.(event));
   }
 
   /** The routes that have had a request. */

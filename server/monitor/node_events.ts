@@ -1,7 +1,7 @@
 // Events of a node for the operator. `raftkv serve` writes each as a line of its log.
 
 import { CLOCK_SKEW_MS_MAX } from "@raftkv/core/api";
-import type { LogIndex, NodeId, Term } from "@raftkv/core/raft";
+import type { LogIndex, NodeId, StepDownReason, Term } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import { explainTlsFailure } from "../config/tls_failure.ts";
 
@@ -57,8 +57,23 @@ export type NodeEvent =
   | { readonly kind: "votes" }
   /** The node follows, or is, the leader of a term. */
   | { readonly kind: "leader_elected"; readonly leaderId: NodeId; readonly term: Term }
-  /** The node no longer hears from the leader that it followed. */
-  | { readonly kind: "leader_lost"; readonly leaderId: NodeId; readonly term: Term }
+  /** The node no longer hears from the leader that it followed, or has itself stepped down for `reason`. */
+  | {
+    readonly kind: "leader_lost";
+    readonly leaderId: NodeId;
+    readonly term: Term;
+    readonly reason?: StepDownReason;
+  }
+  /**
+   * The node has waited for seconds, or no longer does: for a sync of its disk, or as leader for a commit
+   * or for the follower `peer` to store an entry.
+   */
+  | {
+    readonly kind: "stalled" | "stall_ended";
+    readonly what: "sync" | "commit" | "follower";
+    readonly peer?: NodeId;
+    readonly waitedMs: number;
+  }
   /** The connection to a peer is up. */
   | { readonly kind: "peer_up"; readonly peer: NodeId }
   /** The connection to a peer broke, or one of the two refused it. */
@@ -149,7 +164,14 @@ const REFUSAL_HELP: ReadonlyMap<string, string> = new Map([
 /** The state of a replica that events report changes of. */
 export type ObservedState = Pick<
   Replica<unknown>,
-  "leaderId" | "term" | "damage" | "isShortOfRoom" | "reports" | "contents"
+  | "id"
+  | "leaderId"
+  | "stepDownReason"
+  | "term"
+  | "damage"
+  | "isShortOfRoom"
+  | "reports"
+  | "contents"
 >;
 
 /** Reports each change of a replica's leader, damage and disk space, and of its peers' clocks and contents. */
@@ -173,8 +195,11 @@ export class ReplicaObserver {
       const former = this.#leaderId;
       this.#leaderId = leaderId;
       this.#term = term;
+      const reason = former === state.id ? state.stepDownReason : null;
+      if (former !== null && (leaderId === null || reason !== null)) {
+        this.#onEvent({ kind: "leader_lost", leaderId: former, term, ...reason && { reason } });
+      }
       if (leaderId !== null) this.#onEvent({ kind: "leader_elected", leaderId, term });
-      else if (former !== null) this.#onEvent({ kind: "leader_lost", leaderId: former, term });
     }
     if (damage.isWhole !== this.#isWhole) {
       this.#isWhole = damage.isWhole;

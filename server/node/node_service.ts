@@ -136,6 +136,11 @@ export abstract class NodeService<Result> implements ReportedService {
     return this.requests.isStopping;
   }
 
+  get servingLeaderId(): NodeId | null {
+    const { role, leaderId } = this.#options.replica;
+    return role !== "leader" && this.monitor.stalls.sync.isStalled ? null : leaderId;
+  }
+
   get isStateLost(): boolean {
     return this.#options.replica.damage.isStateLost;
   }

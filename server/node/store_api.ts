@@ -60,7 +60,7 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
       { onTurn: (nowMs) => authTasks.onTurn(nowMs) },
       { review: () => quota.review() },
       { drain: () => atomicWrites.drain() },
-      { review: () => etcd.review(replica.leaderId), stop: () => etcd.stop() },
+      { review: () => etcd.review(service.servingLeaderId), stop: () => etcd.stop() },
       { onTurn: () => version.onTurn(), stop: () => version.stop() },
       { onTurn: () => writeQueue.advance(), stop: () => writeQueue.stop() },
       { onTurn: () => events.onTurn(), stop: () => events.stop() },

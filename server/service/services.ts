@@ -141,6 +141,11 @@ export interface ServingNode {
   readonly storeId: string | null;
   /** Whether the node has begun to shut down. */
   readonly isStopping: boolean;
+  /**
+   * The leader whose writes reach this node; null if it knows none, or follows one while its own disk
+   * hangs. The node may then miss revisions, so watches and waiting calls should move to another.
+   */
+  readonly servingLeaderId: NodeId | null;
   /** Checks the permissions of callers. */
   readonly guard: Guard;
   /** The memory for large requests and responses. */

@@ -101,7 +101,8 @@ export class WebSocketConnections {
   }
 
   #maybeNoteChange(): boolean {
-    const { leaderId, term } = this.#service.status();
+    const leaderId = this.#service.servingLeaderId;
+    const { term } = this.#service.status();
     const hasStoreId = this.#service.storeId !== null;
     const { index } = this.#service.membership();
     const isChanged = leaderId !== this.#leaderId || term !== this.#term ||
@@ -114,7 +115,8 @@ export class WebSocketConnections {
   }
 
   #leaderFields(): string {
-    const { leaderId, term } = this.#service.status();
+    const leaderId = this.#service.servingLeaderId;
+    const { term } = this.#service.status();
     const leaderUrl = this.#service.members().find(({ id }) => id === leaderId)?.url ?? null;
     const storeId = this.#service.storeId ?? undefined;
     const membersIndex = this.#service.membership().index;

@@ -176,6 +176,10 @@ export class FakeService implements Services, StoreService, AdminService {
     return { ...point, sizeBytes: 100, digest: "0".repeat(64) };
   }
 
+  get servingLeaderId(): NodeId | null {
+    return this.status().leaderId;
+  }
+
   status(): NodeStatus {
     const index = this.#index as LogIndex;
     return {

@@ -4,6 +4,7 @@ import type { LogLevel, NodeEvent } from "@raftkv/server";
 import { reasonOf } from "../../failures.ts";
 import { counted } from "../../parse/units.ts";
 import { describeMemory } from "@raftkv/core/api";
+import { explainStepDown } from "@raftkv/core/api/step-down/internal";
 
 /** One log line of a node. */
 export type NodeReport =
@@ -29,7 +30,14 @@ export type NodeReport =
   | AsReport<Extract<NodeEvent, { kind: "awaits_promotion" | "list_ignored" }>>
   | { readonly event: "votes" }
   | { readonly event: "leader_elected"; readonly leader: string; readonly term: number }
-  | { readonly event: "leader_lost"; readonly leader: string; readonly term: number }
+  | {
+    readonly event: "leader_lost";
+    readonly leader: string;
+    readonly term: number;
+    /** The reason why the node itself has stepped down. */
+    readonly reason?: string;
+  }
+  | AsReport<Extract<NodeEvent, { kind: "stalled" | "stall_ended" }>>
   | { readonly event: "peer_up"; readonly peer: string }
   | { readonly event: "peer_down"; readonly peer: string; readonly reason: string }
   | AsReport<
@@ -59,8 +67,10 @@ export function reportOf(event: NodeEvent): NodeReport {
     case "joined":
       return { event: "joined", node: event.nodeId, cluster: event.clusterId };
     case "leader_elected":
-    case "leader_lost":
-      return { event: event.kind, leader: event.leaderId, term: event.term };
+    case "leader_lost": {
+      const { kind, leaderId, ...fields } = event;
+      return { event: kind, leader: leaderId, ...fields };
+    }
     case "internal_error":
     case "failed":
       return { event: event.kind, message: reasonOf(event.error) };
@@ -103,6 +113,8 @@ export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
   contents_agree: "info",
   memory_ok: "info",
   backup_saved: "info",
+  stall_ended: "info",
+  stalled: "warn",
   memory_high: "warn",
   clock_skew: "warn",
   joining: "warn",
@@ -163,6 +175,9 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "cluster_version":
     case "snapshot_installed":
       return describeCluster(report, node);
+    case "stalled":
+    case "stall_ended":
+      return describeStall(report);
     case "unprotected":
       return report.lacks === "tokens"
         ? "anyone who can reach this port has full access; to enable authentication, run: raftkv auth enable"
@@ -193,6 +208,20 @@ export function describeReport(report: NodeReport, node: string | null): string 
   }
 }
 
+function describeStall(
+  { event, what, peer, waitedMs }: Extract<NodeReport, { event: "stalled" | "stall_ended" }>,
+): string {
+  const awaited = {
+    sync: "its disk to finish a sync",
+    commit: "a majority to commit an entry",
+    follower: `${peer} to store an entry`,
+  }[what];
+  const seconds = Math.round(waitedMs / 1_000);
+  return event === "stalled"
+    ? `has waited ${seconds} s for ${awaited}`
+    : `no longer waits for ${awaited}, after ${seconds} s`;
+}
+
 /** Returns a warning about the clock of a peer. */
 export function describeSkew(
   { peer, skewMs }: { readonly peer: string; readonly skewMs: number },
@@ -220,7 +249,9 @@ function describeCluster(
     case "leader_elected":
       return `${report.leader} leads in term ${report.term}`;
     case "leader_lost":
-      if (report.leader === node) return `stepped down, and is in term ${report.term}`;
+      if (report.leader === node) {
+        return explainStepDown(`stepped down, and is in term ${report.term}`, report.reason);
+      }
       return `lost its leader ${report.leader} in term ${report.term}`;
     case "peer_up":
       return `connected to ${report.peer}`;

@@ -22,7 +22,7 @@ export function storeOf({ health, status }: View): StoreIdentity {
 }
 
 /** The reason why writes fail, by its error code. */
-export type WriteRefusal = "no_leader" | "quota_exceeded" | "storage_full";
+export type WriteRefusal = "no_leader" | "quota_exceeded" | "storage_full" | "timeout";
 
 /** Returns the reason why a put through a node would fail; undefined if no view shows one. */
 export function writeRefusalOf(view: View, all: readonly View[]): WriteRefusal | undefined {
@@ -30,7 +30,9 @@ export function writeRefusalOf(view: View, all: readonly View[]): WriteRefusal |
   const { leaderId } = view.status ?? view.health;
   if (leaderId === null || view.lacksQuorum === true) return "no_leader";
   if (view.health.quotaFull || view.status?.memory?.level === "full") return "quota_exceeded";
-  return lacksDiskSpace(viewsOfStore(view, all), leaderId) ? "storage_full" : undefined;
+  if (lacksDiskSpace(viewsOfStore(view, all), leaderId)) return "storage_full";
+  const leader = view.status?.nodes.find(({ id }) => id === leaderId);
+  return leader?.host?.pendingCommitMs === undefined ? undefined : "timeout";
 }
 
 /** Whether the leader's disk is full, or full disks leave it no majority. */

@@ -170,7 +170,8 @@ export const CLUSTER_OPERATIONS = {
       health: "string?",
     },
     statuses: {
-      "503": "`no_leader`, `joining`, `state_lost` (awaits a snapshot), `stopping`, `removed`.",
+      "503":
+        "`no_leader`, `no_commits`, `disk_stalled`, `joining`, `state_lost` (awaits a snapshot), `stopping`, `removed`.",
     },
   },
   livez: {
@@ -361,6 +362,12 @@ export const CLUSTER_SHAPES = {
     process: "ProcessMemory?",
     /** The typical time of a sync in the last five minutes; left out after few syncs. */
     syncMs: "number?",
+    /** The time for which a sync has been pending; left out below five seconds. */
+    pendingSyncMs: "integer?",
+    /** The time for which it has led with waiting entries, and committed none; left out below five seconds. */
+    pendingCommitMs: "integer?",
+    /** Its connected followers that lack entries and have stored none for five seconds; left out without any. */
+    stalledFollowers: "StalledFollower[]?",
     /** The quota that fits its memory; left out unless it keeps a larger one for the store. */
     fittingQuotaBytes: "integer?",
     /** The history that it keeps when it leads; left out by earlier releases. */
@@ -369,6 +376,12 @@ export const CLUSTER_SHAPES = {
     unsavedState: "UnsavedState?",
     /** The members whose contents it has seen to differ; left out if there are none. */
     difference: "ContentDifference?",
+  },
+  StalledFollower: {
+    /** The follower's id. */
+    id: "string",
+    /** The time for which it has not advanced. */
+    stalledMs: "integer",
   },
   ContentComparison: {
     /** The log index at which the members have hashed their contents. */
@@ -443,6 +456,8 @@ export const CLUSTER_SHAPES = {
     timeMs: "integer",
     leaderId: "string",
     term: "integer",
+    /** The reason why the node has stepped down, such as `no_quorum` or `slow_disk`. */
+    reason: "string?",
   },
   PeerUpEvent: { kind: "'peer_up'", timeMs: "integer", peer: "string" },
   PeerDownEvent: { kind: "'peer_down'", timeMs: "integer", peer: "string", reason: "string" },

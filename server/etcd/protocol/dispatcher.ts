@@ -66,7 +66,7 @@ export class Dispatcher {
     const timeoutMs = timeoutMsOf(metadata.get("grpc-timeout"));
     const requiresLeader = metadata.get("hasleader") === "true";
     if (this.service.isStopping) throw ETCD_ERRORS.stopped;
-    if (requiresLeader && this.service.status().leaderId === null) {
+    if (requiresLeader && this.service.servingLeaderId === null) {
       const isRefused = METHODS[name].kind === "unary" || this.#isLongWithoutLeader();
       if (isRefused) throw ETCD_ERRORS.noLeader;
     }

@@ -35,6 +35,7 @@ export function hostStatusOf(sources: ReportSources): HostJson | null {
     ...certificate === null ? {} : { certificate },
     ...disk === null ? {} : { disk: { ...disk, boundBytes } },
     ...syncMs === null ? {} : { syncMs },
+    ...monitor.stalls.json,
     ...unsavedState === undefined ? {} : { unsavedState },
     ...quota?.isRaised ? { fittingQuotaBytes: quota.fittingBytes } : {},
     ...differenceIn(contents),

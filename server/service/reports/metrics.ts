@@ -4,7 +4,6 @@
 // reference`. A name that ends in `_total` is a counter, one in `_duration_seconds` a histogram,
 // and any other a gauge. Keep a new count or histogram in `Monitor`.
 
-import { sizeBytesOf } from "../../monitor/disk_gauge.ts";
 import { diskBoundBytesOf } from "./host_status.ts";
 import {
   clusterBackups,
@@ -16,12 +15,18 @@ import type { Monitor } from "../../monitor/monitor.ts";
 import { metric, type Series } from "../../monitor/prometheus.ts";
 import type { Host } from "../../host/host.ts";
 
+/** The longest wait for the peers and the disk. The other metrics matter most when those hang. */
+const WAIT_MS_MAX = 500;
+
 /** Returns all metrics. */
 export async function metricsText(sources: ReportSources): Promise<string> {
   const { host, monitor, stateBytes } = sources.service;
   const node = sources.node?.();
   const store = sources.store?.();
-  const peers = await peerMetrics(sources);
+  const [peers, usedBytes] = await Promise.all([
+    peerMetrics(sources),
+    monitor.disk.usedBytes(node?.dataDirectory ?? null, WAIT_MS_MAX),
+  ]);
   // One response of the peers ends all scrapes that wait, and each writes thousands of lines.
   await host.scheduler.pause();
   return [
@@ -30,7 +35,7 @@ export async function metricsText(sources: ReportSources): Promise<string> {
     ...requestMetrics(monitor),
     ...backupMetrics(sources),
     ...store === undefined ? machineMetrics(sources) : storeMetrics(sources, store),
-    ...node === undefined ? [] : await nodeMetrics(host, node, stateBytes),
+    ...node === undefined ? [] : nodeMetrics(node, { stateBytes, usedBytes }),
     ...processMetrics(host, monitor),
   ].join("");
 }
@@ -60,6 +65,16 @@ function consensusMetrics({ service, replica }: ReportSources): readonly string[
       monitor.fsync,
     ),
     metric(
+      "raftkv_disk_sync_pending_seconds",
+      "The time for which a sync has been pending.",
+      monitor.stalls.sync.ms / 1_000,
+    ),
+    metric(
+      "raftkv_server_commit_pending_seconds",
+      "The time for which entries have waited at this leader without a commit.",
+      monitor.stalls.commit.ms / 1_000,
+    ),
+    metric(
       "raftkv_server_contents_differ",
       "Whether the contents of members differ.",
       replica.contents.difference !== null,
@@ -72,7 +87,7 @@ function consensusMetrics({ service, replica }: ReportSources): readonly string[
 async function peerMetrics({ service, replica }: ReportSources): Promise<readonly string[]> {
   const { commitIndex } = service.status();
   // A node that is overloaded or stopping cannot ask, and its other metrics matter most then.
-  const members = await service.memberStatuses({ timeoutMs: 500 }).catch(() => []);
+  const members = await service.memberStatuses({ timeoutMs: WAIT_MS_MAX }).catch(() => []);
   const peers = members.filter(({ member }) => member.id !== service.nodeId);
   const up = peers.map((
     { member, status },
@@ -80,6 +95,9 @@ async function peerMetrics({ service, replica }: ReportSources): Promise<readonl
   const lags = peers.flatMap(({ member, status }): Series[] =>
     status === null ? [] : [[{ peer: member.id }, Math.max(0, commitIndex - status.appliedIndex)]]
   );
+  const stalls = peers.map((
+    { member: { id } },
+  ): Series => [{ peer: id }, service.monitor.stalls.followerMs(id) / 1_000]);
   const skews = [...replica.reports].filter(([peer]) => peer !== service.nodeId)
     .map(([peer, { skewMs }]): Series => [{ peer }, skewMs / 1_000]);
   return [
@@ -89,6 +107,11 @@ async function peerMetrics({ service, replica }: ReportSources): Promise<readonl
       "raftkv_network_peer_lag_entries",
       "Committed entries that the peer has not applied.",
       lags,
+    ),
+    metric(
+      "raftkv_network_peer_stalled_seconds",
+      "The time for which this leader has waited for the peer to store an entry.",
+      stalls,
     ),
   ];
 }
@@ -145,12 +168,11 @@ function storeMetrics(
   ];
 }
 
-async function nodeMetrics(
-  { disk }: Host,
+function nodeMetrics(
   node: NodeGauges,
-  stateBytes: number,
-): Promise<readonly string[]> {
-  const { dataDirectory, certificate } = node;
+  { stateBytes, usedBytes }: { readonly stateBytes: number; readonly usedBytes: number | null },
+): readonly string[] {
+  const { certificate } = node;
   const expiry: readonly Series[] = certificate === null
     ? []
     : [[{}, certificate.expiresMs / 1_000]];
@@ -162,12 +184,7 @@ async function nodeMetrics(
     ),
     metric("raftkv_network_connections", "Accepted connections that are open.", node.connections),
     metric("raftkv_network_connections_max", "The setting --connections-max.", node.connectionsMax),
-    metric(
-      "raftkv_disk_used_bytes",
-      "The size of the data directory.",
-      // The directory cannot be read while the process is out of descriptors.
-      await sizeBytesOf(disk, dataDirectory).catch(() => []),
-    ),
+    metric("raftkv_disk_used_bytes", "The size of the data directory.", usedBytes ?? []),
     metric(
       "raftkv_disk_bound_bytes",
       "The space that log and snapshots may need.",

@@ -39,8 +39,7 @@ export class NodeReports implements ReportService {
       ...(isShortOfRoom ? { shortOfRoom: true } : {}),
       ...(service.memory?.level === "full" ? { quotaFull: true } : {}),
     };
-    const reason = whyUnavailable(service) ??
-      (needsLeader && leaderId === null ? "no_leader" : null);
+    const reason = whyUnavailable(service) ?? (needsLeader ? whyNoWrites(service) : null);
     return reason === null
       ? { status: "ok", ...fields, health: "true" }
       : { status: "unavailable", ...fields, reason, health: "false" };
@@ -128,4 +127,11 @@ function whyUnavailable({ isRemoved, isStopping, isStateLost }: ReportedService)
   if (isRemoved) return "removed";
   if (isStopping) return "stopping";
   return isStateLost ? "state_lost" : null;
+}
+
+/** Returns the reason why the node gets no new writes; null if it has none. */
+function whyNoWrites(service: ReportedService): string | null {
+  if (service.status().leaderId === null) return "no_leader";
+  if (service.servingLeaderId === null) return "disk_stalled";
+  return service.monitor.stalls.commit.isStalled ? "no_commits" : null;
 }

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { NodeId, Term } from "@raftkv/core/raft";
+import { describeReport, reportOf } from "../../../cli/commands/cluster/node_report.ts";
 import { positionOf } from "../../../storage/testing/fixtures.ts";
 import {
   explainRefusal,
@@ -15,6 +16,8 @@ function eventsOf(changes: readonly object[]): readonly NodeEvent[][] {
   let events: NodeEvent[] = [];
   const observer = new ReplicaObserver((event) => void events.push(event));
   const state = {
+    id: "n3" as NodeId,
+    stepDownReason: null,
     leaderId: null,
     term: 0 as Term,
     damage: INTACT,
@@ -48,6 +51,18 @@ Deno.test("a node reports each leader once, and the loss of one", () => {
     [{ kind: "leader_elected", leaderId: second!, term: 2 as Term }],
     [{ kind: "leader_lost", leaderId: second!, term: 3 as Term }],
     [],
+  ]);
+});
+
+Deno.test("a leader says why it stepped down, also if it knows its successor at once", () => {
+  const changes = [{ leaderId: "n3", term: 1 }, {
+    leaderId: "n1",
+    term: 2,
+    stepDownReason: "later_term",
+  }];
+  assertEquals(eventsOf(changes)[1]!.map((event) => describeReport(reportOf(event), "n3")), [
+    "stepped down, and is in term 2: another member has begun a later term",
+    "n1 leads in term 2",
   ]);
 });
 

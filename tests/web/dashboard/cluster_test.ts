@@ -35,6 +35,28 @@ Deno.test("only voters that follow the leader are spare", () => {
   for (const [states, headline] of cases) assertMatch(healthOf(polled(states)).headline, headline);
 });
 
+Deno.test("a follower that stores nothing is not spare, and a leader that commits nothing is bad", () => {
+  const sound = {
+    timeMs: 0,
+    unusable: [],
+    faults: [],
+    isReachable: false,
+    lacks: [],
+    shortOfRoom: false,
+  };
+  const host = { ...sound, stalledFollowers: [{ id: "n3", stalledMs: 9_000 }] };
+  const degraded = healthOf(polled([{ host }, {}, { host: { ...sound, pendingSyncMs: 9_000 } }]));
+  assertMatch(degraded.headline, /^Degraded.*no voter to spare/);
+  assertEquals(degraded.findings.map(({ problem }) => problem), [
+    "The disk of n3 has not finished a sync for 9 s.",
+    "n3 has stopped advancing: it has stored no entry for 9 s.",
+  ]);
+  const { level, headline } = healthOf(
+    polled([{ host: { ...host, pendingCommitMs: 9_000 } }, null, {}]),
+  );
+  assertEquals([level, headline], ["bad", "Stalled: n1 leads, but no write commits."]);
+});
+
 Deno.test("a node without a quorum advises only what is safe if the others are well", () => {
   const { findings } = healthOf(polled([{ role: "candidate", leaderId: null }, null, null]));
   assertEquals(findings.map(({ nodeId, remedy }) => [nodeId, remedy]), [

@@ -2,6 +2,7 @@
 
 import type { EventJson } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";
+import { explainStepDown } from "@raftkv/core/api/step-down/internal";
 import type { Health } from "./health.ts";
 
 /**
@@ -38,7 +39,7 @@ export function describeEvent(
       return [
         "warning",
         event.leaderId === self
-          ? `${self} stepped down`
+          ? explainStepDown(`${self} stepped down`, event.reason)
           : `${self} stopped following ${event.leaderId}`,
       ];
     case "peer_up":

@@ -34,7 +34,10 @@ export function healthOf(cluster: Cluster): Health {
       note: "The keys here may be out of date.",
     };
   }
-  const lagging = cluster.members.flatMap((member) => lagFindingOf(member, leader) ?? []);
+  const { pendingCommitMs, stalledFollowers = [] } = leader?.host ?? {};
+  const isAdvancing = (member: Member) => !stalledFollowers.some(({ id }) => id === member.id);
+  const lagging = cluster.members.filter(isAdvancing)
+    .flatMap((member) => lagFindingOf(member, leader) ?? []);
   const findings = [...findingsOf(status), ...lagging];
   if (leader === undefined) {
     const since = status.since?.leaderless;
@@ -48,6 +51,13 @@ export function healthOf(cluster: Cluster): Health {
     const headline = "No leader: writes wait for an election.";
     return { level: "warning", headline, findings: [election, ...findings] };
   }
+  if (pendingCommitMs !== undefined) {
+    return {
+      level: "bad",
+      headline: `Stalled: ${leader.id} leads, but no write commits.`,
+      findings,
+    };
+  }
   if (status.memory?.level === "full") {
     const headline = "Full: the store accepts only reads, deletes and renewals.";
     return { level: "bad", headline, findings };
@@ -55,7 +65,8 @@ export function healthOf(cluster: Cluster): Health {
   if (cluster.isJoint) {
     return { level: "warning", headline: `${leader.id} leads while the voters change.`, findings };
   }
-  const spare = up.filter(({ leaderId }) => leaderId === leader.id).length - quorum;
+  const following = up.filter(({ leaderId }) => leaderId === leader.id);
+  const spare = following.filter(isAdvancing).length - quorum;
   const margin = spare > 0
     ? `the cluster can lose ${counted(spare, "node")}`
     : "the cluster has no voter to spare";

@@ -1,0 +1,47 @@
+// The findings about work that has stopped, although all nodes respond.
+
+import { describeAge } from "./backups.ts";
+import type { Finding } from "./finding.ts";
+import type { ClusterStatusAnswer, NodeStatusJson } from "./json.ts";
+
+/** Returns the stalls of commits, syncs and followers. */
+export function stallFindings({ nodes }: ClusterStatusAnswer): readonly Finding[] {
+  // The report of a machine may be a second older than the role.
+  const leaders = nodes.filter(({ role }) => role === "leader");
+  return [
+    ...leaders.flatMap(pendingCommit),
+    ...nodes.flatMap(pendingSync),
+    ...leaders.flatMap(stalledFollowers),
+  ];
+}
+
+function pendingCommit({ id, host }: NodeStatusJson): readonly Finding[] {
+  if (host?.pendingCommitMs === undefined) return [];
+  const age = describeAge(host.pendingCommitMs);
+  return [{
+    kind: "sync",
+    level: "critical",
+    problem: `Entries wait at the leader ${id}, and none has been committed for ${age}.`,
+    remedy: "A write needs the disks of a majority. Mend the members that the other findings name.",
+  }];
+}
+
+function pendingSync({ id, host }: NodeStatusJson): readonly Finding[] {
+  // A full disk has a finding of its own.
+  if (host?.pendingSyncMs === undefined || host.shortOfRoom) return [];
+  return [{
+    kind: "sync",
+    level: "warning",
+    problem: `The disk of ${id} has not finished a sync for ${describeAge(host.pendingSyncMs)}.`,
+    remedy: "Check its volume and the kernel's log. The node goes on when the sync ends.",
+  }];
+}
+
+function stalledFollowers({ host }: NodeStatusJson): readonly Finding[] {
+  return (host?.stalledFollowers ?? []).map(({ id, stalledMs }) => ({
+    kind: "member",
+    level: "warning",
+    problem: `${id} has stopped advancing: it has stored no entry for ${describeAge(stalledMs)}.`,
+    remedy: "Check its disk, and its link to the leader.",
+  }));
+}

@@ -1,0 +1,17 @@
+// The reasons for which a leader steps down, in the words of the log and the dashboard.
+
+import type { StepDownReason } from "../raft/state.ts";
+
+const REASONS: Readonly<Record<string, string>> = {
+  no_quorum: "no majority has answered it for an election timeout",
+  slow_disk: "its disk is much slower than those of its followers",
+  stalled_disk: "its disk has stalled",
+  transfer: "it has handed its leadership over",
+  later_term: "another member has begun a later term",
+  not_a_voter: "it is no longer a voter",
+} satisfies Record<StepDownReason, string>;
+
+/** Adds the reason, if there is one, to the statement that a leader has stepped down. */
+export function explainStepDown(statement: string, reason: string | undefined): string {
+  return reason === undefined ? statement : `${statement}: ${REASONS[reason] ?? reason}`;
+}

@@ -1,0 +1,112 @@
+// Finds work that has stopped without an error: a sync that does not end, entries that do not commit,
+// and followers that store nothing. Heartbeats need no disk, so all nodes look well meanwhile.
+
+import type { HostJson } from "@raftkv/core/api";
+import type { LogIndex, NodeId, NodeStatus } from "@raftkv/core/raft";
+import { Reminder } from "@raftkv/core/reminder/internal";
+import type { NodeEvent } from "./node_events.ts";
+
+/** A wait of this length is a stall. A request with the default timeout has failed by then. */
+const STALL_MS = 5_000;
+
+/** More than the time between two reviews. A longer gap is a pause of the process, and does not count. */
+const GAP_MS_MAX = 1_000;
+
+/** The work for which a node waits. */
+export interface PendingWork {
+  /** The number of the oldest write that its disk has not finished; null if there is none. */
+  readonly write: number | null;
+  readonly status: Pick<NodeStatus, "role" | "commitIndex" | "lastIndex">;
+  /** The match index of each connected follower that lacks entries. */
+  readonly followers: ReadonlyMap<NodeId, LogIndex>;
+}
+
+/** The waits of one node. */
+export class Stalls {
+  readonly sync: Wait;
+  readonly commit: Wait;
+  readonly #followers = new Map<NodeId, Wait>();
+  readonly #onEvent: (event: NodeEvent) => void;
+  #reviewedMs = 0;
+
+  constructor(onEvent: (event: NodeEvent) => void) {
+    this.#onEvent = onEvent;
+    this.sync = new Wait((kind, waitedMs) => onEvent({ kind, what: "sync", waitedMs }));
+    this.commit = new Wait((kind, waitedMs) => onEvent({ kind, what: "commit", waitedMs }));
+  }
+
+  /** The stalls, as fields of the status of the node's machine. */
+  get json(): Pick<HostJson, "pendingSyncMs" | "pendingCommitMs" | "stalledFollowers"> {
+    const stalledFollowers = [...this.#followers].filter(([, wait]) => wait.isStalled)
+      .map(([id, { ms }]) => ({ id, stalledMs: ms }));
+    return {
+      ...this.sync.isStalled && { pendingSyncMs: this.sync.ms },
+      ...this.commit.isStalled && { pendingCommitMs: this.commit.ms },
+      ...stalledFollowers.length > 0 && { stalledFollowers },
+    };
+  }
+
+  /** Returns for how long a follower of this node has lacked entries and stored none. */
+  followerMs(id: NodeId): number {
+    return this.#followers.get(id)?.ms ?? 0;
+  }
+
+  /** Compares the pending work with that of the last call. */
+  review({ write, status, followers }: PendingWork, nowMs: number): void {
+    const time = { nowMs, passedMs: Math.min(nowMs - this.#reviewedMs, GAP_MS_MAX) };
+    this.#reviewedMs = nowMs;
+    const isLeader = status.role === "leader";
+    const { commitIndex, lastIndex } = status;
+    this.sync.review(write, time);
+    this.commit.review(isLeader && commitIndex < lastIndex ? commitIndex : null, time);
+    for (const peer of followers.keys()) {
+      if (!this.#followers.has(peer)) this.#followers.set(peer, this.#waitFor(peer));
+    }
+    for (const [peer, wait] of this.#followers) wait.review(followers.get(peer) ?? null, time);
+    if (!isLeader) this.#followers.clear();
+  }
+
+  #waitFor(peer: NodeId): Wait {
+    return new Wait((kind, waitedMs) => this.#onEvent({ kind, what: "follower", peer, waitedMs }));
+  }
+}
+
+type Report = (kind: "stalled" | "stall_ended", waitedMs: number) => void;
+
+/** The wait for one kind of work. It reports stalls that last or repeat at growing intervals. */
+class Wait {
+  readonly #report: Report;
+  readonly #reminder = new Reminder();
+  #position: number | null = null;
+  #ms = 0;
+  #isReported = false;
+
+  constructor(report: Report) {
+    this.#report = report;
+  }
+
+  /** The time for which the work has not advanced; 0 if there is none. */
+  get ms(): number {
+    return Math.round(this.#ms);
+  }
+
+  get isStalled(): boolean {
+    return this.#ms >= STALL_MS;
+  }
+
+  /** @param position A number that changes when the work advances; null if none is pending. */
+  review(position: number | null, time: { readonly nowMs: number; readonly passedMs: number }) {
+    if (position === null || position !== this.#position) return this.#restartAt(position);
+    this.#ms += time.passedMs;
+    if (!this.isStalled || !this.#reminder.isDue(time.nowMs)) return;
+    this.#isReported = true;
+    this.#report("stalled", this.ms);
+  }
+
+  #restartAt(position: number | null): void {
+    if (this.#isReported) this.#report("stall_ended", this.ms);
+    this.#isReported = false;
+    this.#position = position;
+    this.#ms = 0;
+  }
+}

@@ -1,0 +1,38 @@
+import { assertEquals } from "@std/assert";
+import type { LogIndex } from "@raftkv/core/raft";
+import { describeReport, reportOf } from "../../../cli/commands/cluster/node_report.ts";
+import { Stalls } from "../../../server/monitor/stalls.ts";
+
+/** Returns the log of a follower whose pending write is reviewed at these times, in seconds. */
+function logOf(seconds: readonly number[], writeAt: (second: number) => number | null): string[] {
+  const lines: string[] = [];
+  const stalls = new Stalls((event) => lines.push(describeReport(reportOf(event), "n1")));
+  const status = {
+    role: "follower",
+    commitIndex: 1 as LogIndex,
+    lastIndex: 2 as LogIndex,
+  } as const;
+  for (const second of seconds) {
+    stalls.review({ write: writeAt(second), status, followers: new Map() }, 1_000 * second);
+  }
+  return lines;
+}
+
+const AN_HOUR = Array.from({ length: 3_600 }, (_, second) => second);
+
+Deno.test("a pending sync is logged after five seconds, and so is its end", () => {
+  assertEquals(logOf(AN_HOUR, (second) => second <= 8 ? 1 : null), [
+    "has waited 5 s for its disk to finish a sync",
+    "no longer waits for its disk to finish a sync, after 8 s",
+  ]);
+});
+
+Deno.test("a disk that is always busy, or a process that was paused, is no stall", () => {
+  assertEquals(logOf(AN_HOUR, (second) => Math.floor(second / 4)), []);
+  assertEquals(logOf([0, 1, 60], () => 1), []);
+});
+
+Deno.test("a stall that lasts or repeats for an hour takes few lines", () => {
+  assertEquals(logOf(AN_HOUR, () => 1).length, 9);
+  assertEquals(logOf(AN_HOUR, (second) => Math.floor(second / 7)).length, 18);
+});
