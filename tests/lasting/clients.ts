@@ -55,12 +55,17 @@ export class Clients {
     Deno.renameSync(`${ORDERS}.new`, ORDERS);
   }
 
-  /** Waits until every kind of client has been served again. */
-  async served(): Promise<void> {
+  /** Waits until every kind of client has been served again, or each that does not need the third node. */
+  async served({ needsLastNode = true } = {}): Promise<void> {
     const { deno, node, watch } = this.programs;
     const { length } = watch.stdout;
     this.order({ isIdle: false });
-    const isServed = ({ stdout }: Program) => stdout.endsWith(`${this.#epoch} awaits: \n`);
+    const isServed = ({ stdout }: Program) => {
+      const [epoch, awaited = ""] = stdout.split("\n").at(-2)?.split(" awaits: ") ?? [];
+      const isExcused = (kind: string) =>
+        kind === "" || (!needsLastNode && kind.includes("-last "));
+      return epoch === `${this.#epoch}` && awaited.split(", ").every(isExcused);
+    };
     await until("the programs to be served", () => [deno, node].every(isServed));
     await until("an event of raftkv watch", () => watch.stdout.length > length);
   }

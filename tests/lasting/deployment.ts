@@ -51,7 +51,8 @@ export class Deployment {
   /** Follows the manual up to the start of the nodes. */
   static async install({ checkout, blocks }: Installation): Promise<Deployment> {
     const script = `${checkout}/deploy/raftkv`;
-    const gauged = Deno.readTextFileSync(script).replace(/--v8-flags=\S+/, DENO_FLAGS.join(" "));
+    const flags = [...DENO_FLAGS, `--preload=${SHARED}/slow_syncs.mjs`];
+    const gauged = Deno.readTextFileSync(script).replace(/--v8-flags=\S+/, flags.join(" "));
     Deno.writeTextFileSync(script, gauged);
     const count = blocks.findIndex((block) => block.includes("systemctl enable")) + 1;
     await operate(
@@ -85,6 +86,13 @@ export class Deployment {
 
   freeze(host: Host): void {
     this.#halt(host, "SIGSTOP");
+  }
+
+  /** Delays each sync of these nodes. With an infinite delay, their disks hang. */
+  delaySyncs(hosts: readonly Host[], delayMs: number): void {
+    for (const host of hosts) {
+      Deno.writeTextFileSync(`${SHARED}/${this.#pidOf(host)}.delay`, `${delayMs}`);
+    }
   }
 
   /** Starts or wakes a node, and waits until it listens. */

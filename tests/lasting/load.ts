@@ -51,8 +51,9 @@ export class Load {
   }
 
   /** Checks that the foreign clients are served, and that no write was lost or made twice. */
-  async verify(): Promise<void> {
-    await until("the steps to end", () => this.#running.size === 0);
+  async verify({ needsLastNode = true } = {}): Promise<void> {
+    const mayHang = (step: Step) => !needsLastNode && this.#probes.includes(step);
+    await until("the steps to end", () => this.#running.keys().every(mayHang));
     for (const step of this.#foreign) await until("a foreign client", step);
     for (const scenario of this.#scenarios) await scenario.verify?.(this.#user);
   }

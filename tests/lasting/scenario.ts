@@ -1,5 +1,6 @@
 // A scenario that holds one deployed cluster in one state after another. It compares the resources of
-// nodes and clients after N and after 3N repetitions, and then lets all of them recover.
+// nodes and clients after N and after 3N repetitions, checks that the clients are served while the
+// state lasts, and then lets all of them recover.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { assert, assertEquals } from "@std/assert";
@@ -85,6 +86,10 @@ async function hold(name: string, state: LastingState): Promise<string[]> {
       excessesOf(growth, state.storeBytes ?? 0).map((resource) => `${name}: ${resource} of ${who}`)
     ).filter((excess) => span === 0 || excesses.includes(excess));
     before = after;
+  }
+  if (!state.refusesWrites && !state.isFinal) {
+    const meanwhile = { needsLastNode: false };
+    await Promise.all([clients.served(meanwhile), load.verify(meanwhile)]);
   }
   await state.end?.(cluster, names);
   if (!state.isFinal) await recover();

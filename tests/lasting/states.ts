@@ -1,10 +1,10 @@
 // The table of states that may last for months. A new one is a row.
 
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { findingsOf } from "@raftkv/core/api/findings";
 import { issue } from "../../cli/commands/certs/x509.ts";
 import { orNull } from "../../client/kv_error.ts";
-import type { Deployment } from "./deployment.ts";
+import { ALL, type Deployment } from "./deployment.ts";
 import type { Names } from "./names.ts";
 
 /** A state of the cluster. The third host is the one that fails, since both others dial it. */
@@ -47,6 +47,24 @@ export const STATES: Readonly<Record<string, LastingState>> = {
     rampRepetitions: 20,
     end: (cluster) => cluster.start(3),
     logged: /no connection to n3/,
+  },
+  "slow-disks": {
+    // Longer than the shortest election timeout.
+    begin: (cluster) => cluster.delaySyncs(ALL, 1_050),
+    end: (cluster) => cluster.delaySyncs(ALL, 0),
+  },
+  "hung-disk": {
+    begin: (cluster) => cluster.delaySyncs([3], Infinity),
+    // The node keeps its clients for five seconds, and a watch leaves at its next bookmark.
+    rampRepetitions: 20,
+    async end(cluster) {
+      assertEquals([await cluster.passes(3, "livez"), await cluster.passes(3, "readyz")], [
+        true,
+        false,
+      ]);
+      assertMatch(cluster.log(3), /for its disk to finish a sync/);
+      cluster.delaySyncs([3], 0);
+    },
   },
   "unresolvable": {
     async begin(cluster, names) {

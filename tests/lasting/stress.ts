@@ -12,6 +12,7 @@ import { STATES } from "./states.ts";
 
 const SCRIPTS = {
   gauge: new URL("./gauge.ts", import.meta.url).href,
+  slow_syncs: new URL("./slow_syncs.ts", import.meta.url).href,
   resident: new URL("./resident.ts", import.meta.url).href,
 };
 
