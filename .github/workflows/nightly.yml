@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        task: [sim, sim --nodes, sim --machine]
+        task: [sim, sim --nodes, sim --machine, sim --liveness]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:

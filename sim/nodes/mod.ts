@@ -5,7 +5,7 @@
  * @module
  */
 
-export { MACHINE_MARKS, MARKS } from "./rules.ts";
+export { LIVENESS_MARKS, MACHINE_MARKS, MARKS } from "./rules.ts";
 export { HAPPENINGS, planOf, runSeed } from "./run.ts";
 export type { RunOptions } from "./storm.ts";
 export {
@@ -13,4 +13,6 @@ export {
   planOf as machinePlanOf,
   runSeed as runMachineSeed,
 } from "./program/run.ts";
+export { planOf as livenessPlanOf, runSeed as runLivenessSeed } from "./liveness/run.ts";
+export { HAPPENINGS as LIVENESS_HAPPENINGS } from "./liveness/slowness.ts";
 export { describePlan, type Happening, type Plan } from "./plan.ts";

@@ -16,6 +16,8 @@ export interface Plan {
   readonly versionMax: number | null;
   /** The value of `--snapshot-log-bytes-min`. */
   readonly snapshotLogBytes: number;
+  /** The size of a segment of the log. With small ones, a short run rotates and compacts its log. */
+  readonly segmentBytes: number;
   /** The value of `--history-revisions-max`; null for the default, which no run reaches. */
   readonly historyRevisions: number | null;
   /** Whether the nodes write scheduled backups. */
@@ -70,6 +72,7 @@ export function drawPlan(
     heals: dice.chance(drawn.includes("recover") ? 0.4 : 0.8),
     versionMax: dice.chance(0.2) ? dice.pick(versions)! : null,
     snapshotLogBytes: Math.round(dice.logUniform(2_000, 60_000)),
+    segmentBytes: 16_384,
     hasBackups: dice.chance(drawn.includes("old-disks") ? 0.8 : 0.3),
     latencyMs: dice.logUniform(0.1, 8),
     syncMs: dice.logUniform(0.2, 15),

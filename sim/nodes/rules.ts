@@ -48,6 +48,9 @@ export const RULES = {
   failover: "I78 a client reaches the members that it could have learned of",
   clocks: "I83 wrong clocks change no expiry, and are reported",
   slowLink: "I86 a member behind a slow link catches up, and disturbs nobody",
+  slowMajority: "I87 a slow majority serves",
+  steadyTerms: "I88 slowness causes no lasting elections",
+  hungDisk: "I89 a node whose disk hangs sends its clients away, and is named",
 } as const;
 
 /** One of {@linkcode RULES}. */
@@ -143,5 +146,15 @@ export const MACHINE_MARKS = [
   "a corrected program gets its lost state back",
 ] as const;
 
-/** One of {@linkcode MARKS} and {@linkcode MACHINE_MARKS}. */
-export type Mark = typeof MARKS[number] | typeof MACHINE_MARKS[number];
+/** The situations that a large batch under lasting slowness must reach. */
+export const LIVENESS_MARKS = [
+  "a leader keeps its term through syncs of over a second",
+  "a leader gives way to faster disks",
+  "a slow majority elects a leader",
+  "a node with a hung disk is named",
+  "a member heals",
+  "a lock changes hands",
+] as const;
+
+/** A situation of any of these lists. */
+export type Mark = (typeof MARKS | typeof MACHINE_MARKS | typeof LIVENESS_MARKS)[number];

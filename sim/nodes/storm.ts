@@ -80,7 +80,7 @@ export class Storm {
   /** Runs one storm, and resolves when all its requests and procedures have ended. */
   async run(load: Load, storm: { name: string; stormMs: number }): Promise<void> {
     await this.#rage(load, storm);
-    await this.#calmDown(load);
+    await this.calmDown(load);
   }
 
   async #rage(
@@ -128,7 +128,7 @@ export class Storm {
   }
 
   /** Ends the faults, and waits for the procedures and the requests. */
-  async #calmDown(load: Load): Promise<void> {
+  async calmDown(load: Load): Promise<void> {
     const { site, jobs } = this.operator;
     const { world } = site;
     world.note("the storm is over");

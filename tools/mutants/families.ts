@@ -19,6 +19,7 @@ import { REPLICATION, REPLICATION_EXCUSED } from "./families/replication.ts";
 import { REPAIR, REPAIR_EXCUSED } from "./families/repair.ts";
 import { CONTENTS } from "./families/contents.ts";
 import { SLOW_LINKS } from "./families/slow_links.ts";
+import { SLOWNESS } from "./families/slowness.ts";
 import { STORAGE, STORAGE_EXCUSED } from "./families/storage.ts";
 import { TIME } from "./families/time.ts";
 import { WORKLOADS } from "./families/workloads.ts";
@@ -53,6 +54,7 @@ export const FAMILIES: Families = {
   },
   contents: { title: "Comparison of contents", mutants: CONTENTS, excused: [] },
   slow_links: { title: "Slow links", mutants: SLOW_LINKS, excused: [] },
+  slowness: { title: "Slowness that lasts", mutants: SLOWNESS, excused: [] },
   kv: { title: "The store", mutants: KV, excused: KV_EXCUSED },
   limits: { title: "Sizes and quotas", mutants: LIMITS, excused: [] },
   access: { title: "Tokens, roles and the audit", mutants: ACCESS, excused: [] },

@@ -14,8 +14,8 @@ export interface Edit {
 /** Test that finds a mutant. */
 export type Killer =
   | {
-    /** Simulated clusters with faults: of replicas, of whole nodes, or of those of a program's machine. */
-    readonly harness: "sim" | "nodes" | "machine";
+    /** Simulated clusters with faults: of replicas, or of whole nodes in one of their three modes. */
+    readonly harness: "sim" | "nodes" | "machine" | "liveness";
     /** The first seed; 1 if not given. A rare bug begins near a seed that finds it. */
     readonly from?: number;
     /** Most seeds that it may run. */
@@ -63,6 +63,11 @@ export function nodeSeeds(rules: readonly string[], focus: Focus): Killer {
 /** Returns such a search in the nodes of a program's machine. */
 export function machineSeeds(rules: readonly string[], focus: Focus): Killer {
   return { harness: "machine", seeds: FOCUSED_SEEDS, rules, ...focus };
+}
+
+/** Returns such a search under lasting slowness. */
+export function livenessSeeds(rules: readonly string[], focus: Focus): Killer {
+  return { harness: "liveness", seeds: FOCUSED_SEEDS, rules, ...focus };
 }
 
 /** A bug to put in. */

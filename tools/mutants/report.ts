@@ -52,6 +52,7 @@ function cellsOf({ after, by, kind, mutant }: Verdict): [found: string, took: st
 const HARNESSES = {
   nodes: "simulator of nodes",
   machine: "simulator of a machine",
+  liveness: "simulator under lasting slowness",
   sim: "simulator",
   explore: "explorer",
   test: "test",

@@ -24,6 +24,7 @@ Usage
 Options
   --nodes          run whole nodes instead of replicas
   --machine        run whole nodes of a program's own state machine, with upgrades
+  --liveness       run whole nodes whose disks and links turn slow, and stay so
   --seed N         run this seed alone
   --seeds N        how many seeds to run (200)
   --from N         the first of them (1)
@@ -46,6 +47,9 @@ ${faultLines(SIMULATORS.nodes)}
 
 Faults and procedures with --machine
 ${faultLines(SIMULATORS.machine)}
+
+Faults with --liveness
+${faultLines(SIMULATORS.liveness)}
 
 Ends with 0 if every promise was kept, with 1 if one was broken or a batch of 1,000 seeds or more never
 came to something that it must come to or had too little answered, with 2 if it was asked for something it does not know.

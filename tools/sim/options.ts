@@ -52,7 +52,9 @@ const STRINGS = [
 ] as const;
 /** A batch of no seeds would find nothing wrong and report success. */
 const MUST_BE_SOME: ReadonlySet<string> = new Set(["seeds", "minutes", "jobs"]);
-const BOOLEANS = ["help", "nodes", "machine", "shrink", "trace", "quiet"] as const;
+/** The flags that choose a simulator. The first that is given counts. */
+const MODES = ["liveness", "machine", "nodes"] as const;
+const BOOLEANS = ["help", ...MODES, "shrink", "trace", "quiet"] as const;
 
 /** Reads the command line. */
 export function parseOptions(args: readonly string[]): Options {
@@ -70,13 +72,13 @@ export function parseOptions(args: readonly string[]): Options {
   if (unknown.length > 0) return wrong(`Cannot understand ${unknown.join(" ")}`);
   const numbers = numbersIn(flags);
   if (typeof numbers === "string") return wrong(numbers);
-  const simulator = flags.machine ? "machine" : flags.nodes ? "nodes" : "replicas";
+  const simulator = MODES.find((mode) => flags[mode]) ?? "replicas";
   const limits = limitsIn(flags, simulator);
   if (typeof limits === "string") return wrong(limits);
   if (numbers["storm-ms"] !== null) Object.assign(limits, { stormMsMax: numbers["storm-ms"] });
   const { shrink, trace, quiet, timeline = null } = flags;
   if (timeline !== null && simulator !== "replicas") {
-    return wrong("Cannot draw whole nodes: --timeline goes without --nodes and --machine");
+    return wrong(`Cannot draw whole nodes: --timeline goes without --${simulator}`);
   }
   if (numbers.seed !== null) {
     const isMany = [numbers.seeds, numbers.minutes, numbers.from, numbers.jobs].some(

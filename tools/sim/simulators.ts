@@ -31,7 +31,7 @@ export interface Simulator extends Shrinkable {
 }
 
 /** The name of a simulator. */
-export type SimulatorName = "replicas" | "nodes" | "machine";
+export type SimulatorName = "replicas" | "nodes" | "machine" | "liveness";
 
 /** The simulators. */
 export const SIMULATORS: Readonly<Record<SimulatorName, Simulator>> = {
@@ -58,5 +58,13 @@ export const SIMULATORS: Readonly<Record<SimulatorName, Simulator>> = {
     planOf: nodes.machinePlanOf,
     describePlan: (seed) => nodes.describePlan(nodes.machinePlanOf(seed)),
     runSeed: nodes.runMachineSeed,
+  },
+  liveness: {
+    faults: nodes.LIVENESS_HAPPENINGS,
+    marks: nodes.LIVENESS_MARKS,
+    answeredMeanMin: 50,
+    planOf: nodes.livenessPlanOf,
+    describePlan: (seed) => nodes.describePlan(nodes.livenessPlanOf(seed)),
+    runSeed: nodes.runLivenessSeed,
   },
 };

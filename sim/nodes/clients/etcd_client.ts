@@ -54,8 +54,10 @@ export class EtcdClient implements StoreClient {
   readonly isPlain = true;
   readonly #program: Program;
   readonly #channel: GrpcChannel;
+  readonly #requiresLeader: boolean;
 
-  constructor(program: Program) {
+  constructor(program: Program, { requiresLeader = false } = {}) {
+    this.#requiresLeader = requiresLeader;
     this.#program = program;
     this.#channel = new GrpcChannel(
       program.network,
@@ -146,6 +148,7 @@ export class EtcdClient implements StoreClient {
       message: encodeProtobuf(protobufTypeOf(method.request), request)!,
       staysOpen,
       token: this.#program.token,
+      requiresLeader: this.#requiresLeader,
       timeoutMs: staysOpen ? null : this.#program.timeoutMs,
       signal,
     });

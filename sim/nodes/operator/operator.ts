@@ -12,6 +12,7 @@ import type { Happening } from "../plan.ts";
 import type { Machine } from "../site/machine.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import type { Dice } from "../world/dice.ts";
+import { HttpClient } from "../world/fetch.ts";
 import { Process } from "../world/process.ts";
 
 /** A procedure of the manual. */
@@ -81,6 +82,11 @@ export class Operator {
   /** Returns a client that talks to one machine. */
   curl({ url }: Machine, timeoutMs = COMMAND_MS): PlainClient {
     return plainClientOf(this.programFor([url], timeoutMs));
+  }
+
+  /** Returns the response of a machine to a probe, whatever its status. */
+  probe({ url }: Machine, path: "/livez" | "/readyz" | "/health"): Promise<Response> {
+    return new HttpClient(this.site.network, this.#process, "single").fetch(url + path, {});
   }
 
   /** Runs a command against the members. Returns its failure instead of throwing it. */

@@ -114,7 +114,8 @@ export class Machine {
   /** Whether its node runs, with no fault of the machine. */
   get isHealthy(): boolean {
     return this.run?.process.isPaused === false && this.drive.extraMs === 0 && !this.drive.isFull &&
-      this.drive.fails === null && this.#slowness === 1;
+      this.drive.syncMs === this.#site.plan.syncMs && this.drive.fails === null &&
+      this.#slowness === 1;
   }
 
   /** Slows the processor down by a factor; 1 for its usual speed. */
@@ -145,6 +146,7 @@ export class Machine {
         memoryBytes: this.memoryBytes,
       }),
       config: loadNodeConfig({ flags: { ...flags, data: DATA }, env: ENVIRONMENT, file: null }),
+      segmentBytesMax: this.#site.plan.segmentBytes,
       start: (options) =>
         this.#site.application.start(this, {
           ...options,
@@ -223,6 +225,9 @@ export class Machine {
     if (event.kind === "clocks_agree") run.skewedPeers.delete(event.peer);
     if (event.kind === "contents_differ" && !this.#site.mayContentsDiffer) {
       this.#site.world.fail("falseAlarm", `${this.name} reports ${event.sides.join(" against ")}`);
+    }
+    if (kind === "stalled" || (event.kind === "leader_lost" && event.reason)) {
+      run.troubles.push(event);
     }
     if (kind === "failed") run.isStopping = true;
     if (kind === "damaged" || kind === "repaired") run.lacksData = kind === "damaged";

@@ -21,6 +21,7 @@ export interface NodeRunOptions {
   readonly process: Process;
   readonly host: Host;
   readonly config: NodeConfig;
+  readonly segmentBytesMax: number;
   readonly start: (options: NodeStart) => Promise<StoreNode>;
   readonly onEvent: (event: NodeEvent) => void;
   /** Called once, after the process has gone. */
@@ -40,6 +41,8 @@ export class NodeRun {
   readonly peers = new Set<string>();
   /** The peers whose clocks it reports as different from its own. */
   readonly skewedPeers = new Set<string>();
+  /** Its reports of stalls, and of the end of its own leaderships. */
+  readonly troubles: NodeEvent[] = [];
   /** Whether it has reported damaged data, and no repair yet. */
   lacksData = false;
   /** Whether it has reported a failure of its disk. */
@@ -100,9 +103,10 @@ export class NodeRun {
   }
 
   async #serve(): Promise<void> {
-    const { host, config, start, onEvent } = this.#options;
+    const { host, config, segmentBytesMax, start, onEvent } = this.#options;
+    const storeSizes = { segmentBytesMax, reserveBytes: RESERVE_BYTES };
     const { signal } = this.#start;
-    this.node = await start({ host, config, onEvent, signal, storeSizes: STORE_SIZES });
+    this.node = await start({ host, config, onEvent, signal, storeSizes });
     if (signal.aborted) void this.node.close();
     await this.node.finished;
   }
@@ -115,5 +119,4 @@ export class NodeRun {
   }
 }
 
-/** With small segments a short run rotates and compacts its log. */
-const STORE_SIZES = { segmentBytesMax: 16_384, reserveBytes: 4_096 };
+const RESERVE_BYTES = 4_096;

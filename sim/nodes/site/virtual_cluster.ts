@@ -188,10 +188,13 @@ export class VirtualCluster {
     this.#faultEnds.clear();
     this.network.cuts.clear();
     this.network.extraMsMax = 0;
+    this.network.delaysMs.clear();
+    this.network.lookupsMs.clear();
     this.network.unthrottle();
     for (const machine of this.machines) {
       machine.run?.process.pause(false);
       machine.drive.mend();
+      machine.drive.syncMs = this.plan.syncMs;
       machine.clock.correct();
       machine.slowDown(1);
     }

@@ -20,6 +20,8 @@ export class Drive {
   readonly files = new MemoryVfs();
   /** The time that each operation takes beyond the usual. While it is infinite, the disk hangs. */
   extraMs = 0;
+  /** The usual time of a sync. While it is infinite, syncs hang and other operations do not. */
+  syncMs: number;
   /** Decides whether an operation fails with an I/O error; null while none does. */
   fails: ((kind: OperationKind) => boolean) | null = null;
   /** Called before each operation but a read. */
@@ -29,13 +31,11 @@ export class Drive {
   /** Called when it has removed such a file. */
   onRemoved: (path: string) => void = () => {};
   readonly #dice: Dice;
-  readonly #syncMs: number;
   readonly #modifiedMs = new Map<string, number>();
 
-  /** @param syncMs The usual time of a sync. */
   constructor(dice: Dice, syncMs: number) {
     this.#dice = dice;
-    this.#syncMs = syncMs;
+    this.syncMs = syncMs;
     this.files.capacityBytes = CAPACITY_BYTES;
     this.files.beforeOperation = ({ kind }) => {
       this.onChange();
@@ -59,7 +59,8 @@ export class Drive {
   /** Returns the disk as a process sees it. */
   mount(process: Process): Disk {
     const wait: DiskWait = async (kind) => {
-      const usualMs = this.#dice.between(0.5, 1.5) * (kind === "sync" ? this.#syncMs : CACHED_MS);
+      while (kind === "sync" && this.syncMs === Infinity) await process.wait(HANG_POLL_MS);
+      const usualMs = this.#dice.between(0.5, 1.5) * (kind === "sync" ? this.syncMs : CACHED_MS);
       while (this.extraMs === Infinity) await process.wait(HANG_POLL_MS);
       await process.wait(usualMs + this.extraMs);
       if (kind === "read") this.#maybeFail(kind);

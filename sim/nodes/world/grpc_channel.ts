@@ -20,6 +20,8 @@ export interface GrpcCall {
   /** Whether the client leaves its side of the stream open, as for a watch. */
   readonly staysOpen: boolean;
   readonly token: string | undefined;
+  /** Whether the call has the metadata of `WithRequireLeader`. */
+  readonly requiresLeader: boolean;
   /** The time that the node has; null for no limit. */
   readonly timeoutMs: number | null;
   /** Ends the call and its connection. */
@@ -125,6 +127,7 @@ class Connection {
       ":path": call.path,
       "content-type": "application/grpc",
       ...call.token === undefined ? {} : { token: call.token },
+      ...call.requiresLeader && { hasleader: "true" },
       ...call.timeoutMs === null ? {} : { "grpc-timeout": `${call.timeoutMs}m` },
     });
     this.#send({ type: TYPE.headers, flags: END_HEADERS, stream, payload });

@@ -1,6 +1,7 @@
 // A cluster of real nodes in virtual time, without random faults.
 
 import { assertEquals } from "@std/assert";
+import type { Plan } from "../../../sim/nodes/plan.ts";
 import { planOf } from "../../../sim/nodes/run.ts";
 import { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
 import { Storm } from "../../../sim/nodes/storm.ts";
@@ -11,6 +12,7 @@ const SETTLE_MS = 3_000;
 /** Runs a script once two members have joined the first. No promise may break meanwhile. */
 export async function withThreeNodes(
   script: (site: VirtualCluster, storm: Storm) => Promise<void>,
+  changes: Partial<Plan> = {},
 ): Promise<void> {
   const world = new World(1);
   const plan = { ...planOf(1), founders: 1, joiners: 2, heals: true, versionMax: null };
@@ -20,6 +22,7 @@ export async function withThreeNodes(
     syncMs: 1,
     latencyMs: 5,
     faults: [],
+    ...changes,
   });
   const storm = new Storm(site, []);
   await world.run(async () => {

@@ -1,0 +1,67 @@
+// Requests that must succeed: those of clients that keep to one node of the core, and never retry.
+
+import { EtcdClient } from "../clients/etcd_client.ts";
+import { Failure } from "../clients/store_client.ts";
+import { type Operator, orFailure } from "../operator/operator.ts";
+import type { Machine } from "../site/machine.ts";
+
+/** The prefix of the keys that these clients write. */
+export const WRITTEN = "liveness/";
+
+/** The default timeout of a node. */
+const REQUEST_MS = 5_000;
+
+/** The mean time between two requests. */
+const PAUSE_MS = 150;
+
+/** A follower that acknowledges nothing is still sent some kilobytes. The writes must exceed them. */
+const TEXT = "w".repeat(1_000);
+
+/** The ends of some requests. */
+export interface Outcomes {
+  succeeded: number;
+  readonly failures: string[];
+}
+
+/** Writes and reads over HTTP and gRPC for a while, and waits for all responses. */
+export async function sendRequests(
+  operator: Operator,
+  { machines, durationMs }: { readonly machines: readonly Machine[]; readonly durationMs: number },
+): Promise<Outcomes> {
+  const { world } = operator.site;
+  const dice = world.diceFor(`requests at ${world.nowMs}`);
+  const requests = machines.flatMap((machine) => requestsTo(operator, machine));
+  const outcomes: Outcomes = { succeeded: 0, failures: [] };
+  const pending: Promise<void>[] = [];
+  const endMs = world.nowMs + durationMs;
+  while (world.nowMs < endMs) {
+    const { what, send } = dice.pick(requests)!;
+    const sentMs = Math.round(world.nowMs);
+    pending.push(
+      orFailure(send()).then((result) => {
+        if (result instanceof Failure) {
+          outcomes.failures.push(`${what}, ${sentMs} ms: ${result.code}`);
+        } else outcomes.succeeded++;
+      }),
+    );
+    await world.sleep(dice.waitMs(PAUSE_MS));
+  }
+  await Promise.all(pending);
+  return outcomes;
+}
+
+function requestsTo(
+  operator: Operator,
+  machine: Machine,
+): readonly { readonly what: string; readonly send: () => Promise<unknown> }[] {
+  const { name, url } = machine;
+  const http = operator.curl(machine, REQUEST_MS);
+  const grpc = new EtcdClient(operator.programFor([url], REQUEST_MS));
+  const key = WRITTEN + name;
+  return [
+    { what: `A put over HTTP at ${name}`, send: () => http.put(key, TEXT) },
+    { what: `A get over HTTP at ${name}`, send: () => http.get(key) },
+    { what: `A put over gRPC at ${name}`, send: () => grpc.put(key, 1) },
+    { what: `A get over gRPC at ${name}`, send: () => grpc.get(key) },
+  ];
+}

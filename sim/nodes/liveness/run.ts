@@ -1,0 +1,181 @@
+// One run under lasting slowness. The storms of ../run.ts check progress only after their faults have
+// ended, so they pass a cluster that takes a slow member for dead. Here the slowness stays, and:
+//
+// - I87: While one leader stays, every request at a node of the core succeeds. Watches advance, and a lock
+//   passes on.
+// - I88: Terms stop growing. A leader in a core of equal disks keeps its term.
+// - I89: A node whose disk hangs is live but not ready, and `health` names it. It names no node of the core.
+//
+// A change of leader excuses the failures of one round of requests. A leader behind a bad link is promised
+// nothing, and is killed. The usual workloads check safety meanwhile, at all nodes.
+
+import { LIMITS } from "@raftkv/core";
+import type { ClusterStatusAnswer } from "@raftkv/core/api";
+import type { PlanLimits, SeedReport } from "@raftkv/sim";
+import { checkAgreement } from "../checks/agreement.ts";
+import { VirtualLoad } from "../clients/load.ts";
+import { runHealth } from "../operator/health.ts";
+import type { Job, Operator } from "../operator/operator.ts";
+import { startEmpty } from "../operator/repair.ts";
+import { drawPlan, type Plan } from "../plan.ts";
+import type { Machine } from "../site/machine.ts";
+import { VirtualCluster } from "../site/virtual_cluster.ts";
+import { reportOf, type RunOptions, Storm } from "../storm.ts";
+import { World } from "../world/world.ts";
+import { sendRequests } from "./requests.ts";
+import { HAPPENINGS, Slowness } from "./slowness.ts";
+import { Waiters } from "./waiters.ts";
+
+/** The time that a resolver loses to a dead name server. */
+const LOOKUP_MS = 5_000;
+
+/** The length of a round of requests. */
+const ROUND_MS = 20_000;
+
+/** The mean time between two steps of the workloads. */
+const STEP_MS = 600;
+
+/** Returns the plan of a seed. */
+export function planOf(seed: number, limits: PlanLimits = {}): Plan {
+  const plan = drawPlan(seed, HAPPENINGS, limits);
+  return {
+    ...plan,
+    founders: plan.founders + plan.joiners,
+    joiners: 0,
+    // The first versions lack etcd's API and the reports of hosts.
+    versionMax: null,
+    heals: plan.heals || plan.faults.includes("lost-disk"),
+    // The schedule reports a disk that hangs, which would count as an error.
+    hasBackups: plan.hasBackups && !plan.faults.some((name) => /^(?:hung|bad)-disk$/.test(name)),
+    // A write that begins a segment waits for four syncs, so small ones would multiply the slowness.
+    ...plan.faults.includes("slow-disks") && { segmentBytes: LIMITS.segmentBytesMax },
+  };
+}
+
+/** Runs one seed. It does not throw for a broken promise, but reports it. */
+export async function runSeed(seed: number, options: RunOptions = {}): Promise<SeedReport> {
+  const plan = planOf(seed, options);
+  const world = new World(seed);
+  world.trace.onLine = options.onLine ?? null;
+  const site = new VirtualCluster(world, plan);
+  const storm = new Storm(site, []);
+  const load = new VirtualLoad(site, "first");
+  let succeeded = 0;
+  await world.run(async () => {
+    await storm.finish("founding", found);
+    if (plan.faults.includes("lost-disk")) await storm.finish("healing", heal);
+    await storm.finish("preparation", (job) => load.prepare(job));
+    succeeded = await liveSlowly(storm.operator, load);
+    site.calm();
+    await storm.calmDown(load);
+    load.end();
+    await checkAgreement(site);
+    await storm.finish("judgement", (job) => load.judge(job));
+  });
+  return reportOf(world, { seed, plan, answered: succeeded + load.answered });
+}
+
+async function found(job: Job): Promise<void> {
+  const { members, network, plan } = job.site;
+  for (const machine of members) {
+    if (plan.faults.includes("slow-dns")) network.lookupsMs.set(machine.address, LOOKUP_MS);
+    machine.start();
+  }
+  for (const machine of members) await job.ready(machine);
+  await untilLinked(job);
+}
+
+async function heal(job: Job): Promise<void> {
+  const machine = job.take("lose");
+  if (machine === undefined) return;
+  await startEmpty(job, machine);
+  await job.until("its vote", () => !!machine.configuration?.voters.includes(machine.nodeId!));
+  await untilLinked(job);
+  job.operator.inRepair.delete(machine);
+  job.site.world.hit("a member heals");
+}
+
+/** Waits until each member reaches every other. */
+async function untilLinked(job: Job): Promise<void> {
+  for (const machine of job.site.members) {
+    const curl = job.operator.curl(machine);
+    const status = () => curl.request<ClusterStatusAnswer>("GET", "/cluster/status");
+    job.waitsFor = `the links of ${machine.name}`;
+    while (!(await status()).nodes.every(({ reachable }) => reachable)) await job.pause(100, 500);
+  }
+}
+
+/** Slows the site down, and checks the promises. Returns the number of requests that have succeeded. */
+async function liveSlowly(operator: Operator, load: VirtualLoad): Promise<number> {
+  const { site, site: { world } } = operator;
+  const slowness = new Slowness(site);
+  const waiters = new Waiters(operator, [...slowness.core, ...slowness.machinesWith("hung-disk")]);
+  await waiters.start();
+  let isOver = false;
+  world.spawn(async () => {
+    const dice = world.diceFor("steps");
+    while (!isOver) {
+      world.spawn(() => load.act());
+      await world.sleep(dice.waitMs(STEP_MS));
+    }
+  });
+  const succeeded = await checkRequests(operator, slowness);
+  await waiters.check();
+  await checkReports(operator, slowness);
+  isOver = true;
+  return succeeded;
+}
+
+/** Begins the slowness, and sends rounds of requests until one has had a single leader. */
+async function checkRequests(operator: Operator, slowness: Slowness): Promise<number> {
+  const { site, site: { world, store, plan, members } } = operator;
+  const { core } = slowness;
+  const first = { leader: site.leader!, term: store.term };
+  const mustStay = core.includes(first.leader) && plan.faults.includes("equal-disks");
+  // Each member may give way to a faster one.
+  const newTermsMax = mustStay ? 0 : members.size;
+  slowness.begin();
+  for (;;) {
+    const { leader, store: { term } } = site;
+    if (leader && slowness.machinesWith("bad-link").includes(leader)) leader.kill();
+    const { succeeded, failures } = await sendRequests(operator, {
+      machines: core,
+      durationMs: ROUND_MS,
+    });
+    if (store.term > first.term + newTermsMax) {
+      world.fail("steadyTerms", `The term was ${first.term}\n${site.describe()}`);
+    }
+    if (site.leader !== leader || store.term !== term) continue;
+    if (failures.length > 0) world.fail("slowMajority", [...failures, site.describe()].join("\n"));
+    if (term > first.term) world.hit("a slow majority elects a leader");
+    else if (first.leader.drive.syncMs > 800) {
+      world.hit("a leader keeps its term through syncs of over a second");
+    }
+    if (
+      first.leader.run?.troubles.some((event) => "reason" in event && event.reason === "slow_disk")
+    ) {
+      world.hit("a leader gives way to faster disks");
+    }
+    return succeeded;
+  }
+}
+
+async function checkReports(operator: Operator, slowness: Slowness): Promise<void> {
+  const { world } = operator.site;
+  const problems = (await runHealth(operator, slowness.core)).map(({ problem }) => problem);
+  const fail = (what: string) => world.fail("hungDisk", [what, ...problems].join("\n"));
+  const says = (words: string) => problems.some((problem) => problem.includes(words));
+  const stallsOf = (
+    { nodeId }: Machine,
+  ) => [`of ${nodeId} has not finished`, `${nodeId} has stopped`];
+  if (slowness.core.flatMap(stallsOf).some(says)) fail("A node of the core is said to be stalled");
+  for (const machine of slowness.machinesWith("hung-disk")) {
+    if (!says(stallsOf(machine)[0]!)) fail(`The disk of ${machine.name} is not named`);
+    const { status: live } = await operator.probe(machine, "/livez");
+    const { status: ready } = await operator.probe(machine, "/readyz");
+    if (live !== 200 || ready !== 503) {
+      fail(`The probes of ${machine.name} say ${live} and ${ready}`);
+    }
+    world.hit("a node with a hung disk is named");
+  }
+}

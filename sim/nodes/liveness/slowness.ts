@@ -1,0 +1,88 @@
+// Draws the slowness of each disk and link. The machines of the core, which is a majority, stay within the
+// limits of docs/guarantees.md. The others may be as slow as they like, hang or die.
+
+import type { Happening } from "../plan.ts";
+import type { Machine } from "../site/machine.ts";
+import type { VirtualCluster } from "../site/virtual_cluster.ts";
+
+/** All that may happen in a run. */
+export const HAPPENINGS: readonly Happening[] = [
+  { name: "slow-disks", what: "syncs in the core take up to 1.5 s", share: 0.75 },
+  { name: "equal-disks", what: "all disks of the core are equally slow", share: 0.5 },
+  { name: "slow-links", what: "round trips in the core take up to 300 ms", share: 0.5 },
+  {
+    name: "slow-dns",
+    what: "each lookup of a node takes 5 s, from its first start on",
+    share: 0.2,
+  },
+  { name: "lost-disk", what: "a member loses its data at the beginning, and heals", share: 0.15 },
+  { name: "hung-disk", what: "a disk outside the core hangs", share: 0.4 },
+  { name: "bad-disk", what: "syncs outside the core take up to 20 s", share: 0.3 },
+  { name: "bad-link", what: "round trips outside the core take up to 4 s", share: 0.2 },
+  { name: "dead-node", what: "a node outside the core is killed, or loses power", share: 0.35 },
+];
+
+const FATES = ["hung-disk", "bad-disk", "bad-link", "dead-node"] as const;
+
+/** The fault of a machine outside the core. */
+export type Fate = typeof FATES[number];
+
+/** The longest usual time of a sync in the core. A single one takes up to half as long again. */
+const SYNC_MS_MAX = 1_000;
+
+/** The same without `slow-disks`. Such a run has small segments, which take several syncs each. */
+const QUICK_SYNC_MS_MAX = 60;
+
+/** The longest delay of a link in the core. A round trip passes the links of both its ends twice. */
+const DELAY_MS_MAX = 70;
+
+/** The slowness of one run. */
+export class Slowness {
+  readonly core: readonly Machine[];
+  readonly #fates = new Map<Machine, Fate>();
+  readonly #site: VirtualCluster;
+
+  /** Chooses the core. The leader is left out more often than the others. */
+  constructor(site: VirtualCluster) {
+    this.#site = site;
+    const dice = site.world.diceFor("core");
+    const fates = FATES.filter((fate) => site.plan.faults.includes(fate));
+    const machines = dice.shuffled(site.members);
+    if (dice.chance(0.4)) {
+      machines.sort((a, b) => Number(a === site.leader) - Number(b === site.leader));
+    }
+    this.core = fates.length === 0
+      ? machines
+      : machines.slice(0, Math.floor(machines.length / 2) + 1);
+    for (const machine of machines.slice(this.core.length)) {
+      this.#fates.set(machine, dice.pick(fates)!);
+    }
+  }
+
+  /** Returns the machines with this fault. */
+  machinesWith(fate: Fate): readonly Machine[] {
+    return [...this.#fates.keys()].filter((machine) => this.#fates.get(machine) === fate);
+  }
+
+  /** Slows the machines down, until the site ends all faults. */
+  begin(): void {
+    const { world, network, plan: { faults } } = this.#site;
+    const dice = world.diceFor("slowness");
+    const upTo = (most: number) =>
+      dice.chance(0.5) ? dice.between(0.7 * most, most) : dice.logUniform(1, most);
+    const syncMsMax = faults.includes("slow-disks") ? SYNC_MS_MAX : QUICK_SYNC_MS_MAX;
+    const equalMs = faults.includes("equal-disks") ? upTo(syncMsMax) : null;
+    for (const machine of this.#site.members) {
+      const { name, drive, address } = machine;
+      const fate = this.#fates.get(machine);
+      drive.syncMs = equalMs ?? upTo(syncMsMax);
+      network.delaysMs.set(address, faults.includes("slow-links") ? upTo(DELAY_MS_MAX) : 0);
+      if (fate === "bad-disk") drive.syncMs = dice.logUniform(SYNC_MS_MAX, 13_000);
+      if (fate === "bad-link") network.delaysMs.set(address, dice.logUniform(DELAY_MS_MAX, 2_000));
+      if (fate === "hung-disk") drive[dice.pick(["syncMs", "extraMs"] as const)!] = Infinity;
+      if (fate === "dead-node") machine[dice.pick(["kill", "cutPower"] as const)!]();
+      const [syncMs, delayMs] = [drive.syncMs, network.delaysMs.get(address)!].map(Math.round);
+      world.note(`slowness: ${name} ${fate ?? "core"}, sync ${syncMs} ms, link ${delayMs} ms`);
+    }
+  }
+}

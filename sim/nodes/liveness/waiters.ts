@@ -1,0 +1,85 @@
+// Programs that watch, and wait for a lock, since before the slowness. Each begins at a node of its own,
+// in the core or with a hung disk, and may move to those of the others.
+
+import { type Client, connect } from "@raftkv/client";
+import { connectOptionsOf } from "../clients/native_client.ts";
+import type { Operator } from "../operator/operator.ts";
+import type { Machine } from "../site/machine.ts";
+import { Process } from "../world/process.ts";
+import { WRITTEN } from "./requests.ts";
+
+/** Long enough for a renewal to outlast an election on slow disks. */
+const LOCK = { ttl: 120 };
+const REQUEST_MS = 60_000;
+
+/** The time in which a watch must catch up, and in which a lock must reach its next holder. */
+const STEP_MS_MAX = 20_000;
+
+interface Waiter {
+  readonly home: Machine;
+  readonly process: Process;
+  readonly kv: Client;
+  /** The last revision that its watch has delivered. */
+  revision: number;
+  hasHeldLock: boolean;
+}
+
+/** The waiting programs of one run. */
+export class Waiters {
+  readonly #operator: Operator;
+  readonly #waiters: readonly Waiter[];
+  readonly #release = Promise.withResolvers<void>();
+
+  /** Connects a program to each of these machines. */
+  constructor(operator: Operator, homes: readonly Machine[]) {
+    this.#operator = operator;
+    this.#waiters = homes.map((home) => this.#connect(home));
+  }
+
+  /** Lets the programs watch and queue up. The first keeps the lock until `check`. */
+  async start(): Promise<void> {
+    const { world } = this.#operator.site;
+    for (const waiter of this.#waiters) {
+      world.spawn(async () => {
+        for await (const { revision } of waiter.kv.watch({ prefix: WRITTEN })) {
+          waiter.revision = revision;
+        }
+      });
+      world.spawn(async () => {
+        await using _ = await waiter.kv.lock("liveness", LOCK);
+        waiter.hasHeldLock = true;
+        await this.#release.promise;
+      });
+    }
+    await world.sleep(2_000);
+    const isHome = (to: string) => this.#waiters.some(({ home }) => home.address === to);
+    for (const { process } of this.#waiters) process.mayDial = isHome;
+  }
+
+  /** Checks that all watches deliver a new write, and that the lock passes through all programs. */
+  async check(): Promise<void> {
+    const waiters = this.#waiters;
+    const { revision } = await waiters[0]!.kv.put(`${WRITTEN}last`, 1);
+    await this.#expect(`revision ${revision}`, (each) => each.revision >= revision, STEP_MS_MAX);
+    this.#release.resolve();
+    await this.#expect("the lock", (each) => each.hasHeldLock, waiters.length * STEP_MS_MAX);
+    for (const { process } of waiters) process.kill({ isPowerCut: false });
+  }
+
+  async #expect(what: string, hasGot: (waiter: Waiter) => boolean, limitMs: number): Promise<void> {
+    const { site } = this.#operator;
+    if (await site.world.until(() => this.#waiters.every(hasGot), limitMs)) return;
+    const names = this.#waiters.filter((each) => !hasGot(each)).map(({ home }) => home.name);
+    site.world.fail("slowMajority", `The programs from ${names} lack ${what}\n${site.describe()}`);
+  }
+
+  #connect(home: Machine): Waiter {
+    const { world, members } = this.#operator.site;
+    const program = this.#operator.programFor(Array.from(members, ({ url }) => url), REQUEST_MS);
+    const process = new Process(world, program.process.address);
+    process.mayDial = (to) => to === home.address;
+    const transport = program.dice.pick(["HTTP", "WebSocket"] as const);
+    const kv = connect(connectOptionsOf({ ...program, process }, transport));
+    return { home, process, kv, revision: 0, hasHeldLock: false };
+  }
+}

@@ -1,0 +1,263 @@
+// Real nodes on virtual disks that are slow, or hang.
+
+import { assert, assertEquals, assertGreater, assertLess, assertMatch } from "@std/assert";
+import { connect } from "@raftkv/client";
+import { LIMITS } from "@raftkv/core";
+import { ATOMIC_WRITE_OUTPUT, STATUS } from "@raftkv/core/kv-connect";
+import { openKv } from "@raftkv/denokv";
+import { EtcdClient } from "../../../sim/nodes/clients/etcd_client.ts";
+import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
+import { sendRequests, WRITTEN } from "../../../sim/nodes/liveness/requests.ts";
+import { runHealth } from "../../../sim/nodes/operator/health.ts";
+import type { Operator } from "../../../sim/nodes/operator/operator.ts";
+import { startEmpty } from "../../../sim/nodes/operator/repair.ts";
+import type { Machine } from "../../../sim/nodes/site/machine.ts";
+import type { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
+import { Process } from "../../../sim/nodes/world/process.ts";
+import { withThreeNodes } from "./three_nodes.ts";
+
+const USUAL_SIZES = { segmentBytes: LIMITS.segmentBytesMax, snapshotLogBytes: 2 ** 24 };
+const { signal } = new AbortController();
+
+function followersOf({ members, leader }: VirtualCluster): readonly Machine[] {
+  return [...members].filter((machine) => machine !== leader);
+}
+
+function setSyncs(machines: Iterable<Machine>, syncMs: number): void {
+  for (const { drive } of machines) drive.syncMs = syncMs;
+}
+
+/** Returns the problems that `health` names, without their figures and without those of the site's settings. */
+async function problemsOf(operator: Operator): Promise<readonly string[]> {
+  const findings = await runHealth(operator, operator.site.members);
+  return findings.filter(({ kind }) => kind !== "open_port" && kind !== "backup")
+    .map(({ level, problem }) => `${level}: ${problem.replace(/ \d+ s/, " N s")}`).sort();
+}
+
+async function probesOf(operator: Operator, machine: Machine): Promise<readonly string[]> {
+  const paths = ["/livez", "/readyz", "/health"] as const;
+  return await Promise.all(paths.map(async (path) => {
+    const { status, reason } = await (await operator.probe(machine, path)).json();
+    return reason ?? status;
+  }));
+}
+
+async function metricOf(operator: Operator, machine: Machine, series: string): Promise<number> {
+  const lines = (await (await operator.curl(machine).fetch("/metrics")).text()).split("\n");
+  return Number(lines.find((line) => line.startsWith(`${series} `))?.slice(series.length));
+}
+
+function troublesOf({ run }: Machine): ReadonlySet<unknown> {
+  return new Set(
+    run!.troubles.map((event) => "what" in event ? event.what : "reason" in event && event.reason),
+  );
+}
+
+for (const joiners of [0, 2]) {
+  Deno.test(`syncs of 1.2 s fail no request and cause no election, with ${joiners} followers`, () =>
+    withThreeNodes(async ({ members, store }, { operator }) => {
+      const { term } = store;
+      setSyncs(members, 1_200);
+      const { failures } = await sendRequests(operator, {
+        machines: [...members],
+        durationMs: 20_000,
+      });
+      assertEquals([failures, store.term], [[], term]);
+    }, { ...USUAL_SIZES, joiners }));
+
+  // [E-20]
+  Deno.test(`a stall of all disks for 30 s ends no lease of 2 s, with ${joiners} followers`, () =>
+    withThreeNodes(async ({ members, leader, store }, { operator }) => {
+      const { term } = store;
+      const curl = operator.curl(leader!, 10_000);
+      await curl.request("PUT", "/v1/kv/leased?ttl=2", { value: 1 });
+      setSyncs(members, Infinity);
+      await sendRequests(operator, { machines: [...members], durationMs: 25_000 });
+      setSyncs(members, 1);
+      await curl.put("after", 1);
+      assertEquals([(await curl.get("leased"))?.value, store.term - term], [1, 1]);
+      assert(troublesOf(leader!).has("stalled_disk"));
+    }, { joiners }));
+}
+
+Deno.test("the leadership moves on request while all syncs take 1.2 s", () =>
+  withThreeNodes(async (site, { operator }) => {
+    const former = site.leader!;
+    const [target] = followersOf(site);
+    setSyncs(site.members, 1_200);
+    const requests = sendRequests(operator, { machines: [former], durationMs: 10_000 });
+    await site.world.sleep(5_000);
+    await operator.curl(former, 20_000).request("POST", "/cluster/leader", {
+      member: target!.nodeId,
+    });
+    await requests;
+    assertEquals([site.leader === target, troublesOf(former).has("transfer")], [true, true]);
+  }, USUAL_SIZES));
+
+Deno.test("a write of Deno's own client gets its session while syncs take over two seconds", () =>
+  withThreeNodes(async ({ leader }, { operator }) => {
+    leader!.drive.extraMs = 2_200;
+    // An empty message is a write without checks or mutations.
+    const init = { method: "POST", body: "" };
+    const response = await operator.curl(leader!, 30_000).fetch("/deno/data/atomic_write", init);
+    assertEquals(ATOMIC_WRITE_OUTPUT.decode(await response.bytes()).status, STATUS.success);
+  }, { ...USUAL_SIZES, joiners: 0 }));
+
+Deno.test("a member heals under writes while all syncs take 1.2 s", () =>
+  withThreeNodes(async (site, storm) => {
+    const lost = followersOf(site)[0]!;
+    setSyncs(site.members, 1_200);
+    void sendRequests(storm.operator, { machines: [site.leader!], durationMs: Infinity });
+    await storm.finish("healing", async (job) => {
+      await startEmpty(job, lost);
+      await job.until("its vote", () => !!lost.configuration?.voters.includes(lost.nodeId!));
+    });
+  }, USUAL_SIZES));
+
+Deno.test("a disk that hangs is not given each copy of a chunk that the leader repeats", () =>
+  withThreeNodes(async (site, { operator }) => {
+    const { drive, run } = followersOf(site)[0]!;
+    drive.extraMs = Infinity;
+    await sendRequests(operator, { machines: [site.leader!], durationMs: 30_000 });
+    await site.world.sleep(60_000);
+    let createdFiles = 0;
+    drive.mend();
+    drive.fails = (kind) => {
+      if (kind === "create") createdFiles++;
+      return false;
+    };
+    await site.world.sleep(10_000);
+    assertGreater(run!.installs, 0);
+    // Each copy of the first chunk would begin a file.
+    assertLess(createdFiles, 12);
+  }, { snapshotLogBytes: 2_000 }));
+
+for (const role of ["follower", "leader"]) {
+  Deno.test(`watches and waiting calls of each interface leave a ${role} whose disk hangs`, () =>
+    withThreeNodes(async (site, { operator }) => {
+      const { world, members } = site;
+      const [follower, sound] = followersOf(site) as [Machine, Machine];
+      const sick = role === "leader" ? site.leader! : follower;
+      const ends = startPinnedCalls(operator, sick);
+      const seen = await startRoamingWatches(operator, sick);
+      sick.drive.extraMs = Infinity;
+      const { failures } = await sendRequests(operator, { machines: [sound], durationMs: 20_000 });
+      const options = connectOptionsOf(operator.programFor([sound.url]));
+      await (await openKv(options)).set(["last"], 1);
+      await operator.curl(sound).put("last", 1);
+      await world.sleep(1_000);
+      assertEquals([failures, seen], [[], new Set(["HTTP", "WebSocket", "Deno KV"])]);
+      assertEquals(ends, {
+        "HTTP watch": "ended",
+        "strict watch": "no_leader",
+        "strict lock": "no_leader",
+      });
+      assertEquals(await probesOf(operator, sick), ["ok", "disk_stalled", "disk_stalled"]);
+      assertEquals(troublesOf(sick).has("slow_disk"), role === "leader");
+
+      sick.drive.mend();
+      await world.sleep(5_000);
+      for (const machine of members) {
+        assertEquals(await probesOf(operator, machine), ["ok", "ok", "ok"]);
+      }
+    }));
+}
+
+/** Starts calls that know one node. Returns how those have ended that have. */
+function startPinnedCalls(operator: Operator, machine: Machine): Record<string, string> {
+  const { world } = operator.site;
+  const program = operator.programFor([machine.url], 600_000);
+  const patient = new EtcdClient(program);
+  const strict = new EtcdClient(program, { requiresLeader: true });
+  const lock = (client: EtcdClient) =>
+    client.withLock({ ttl: 600, timeoutMs: 600_000 }, () => world.sleep(600_000));
+  const calls = {
+    "HTTP watch": Array.fromAsync(operator.curl(machine).watch(WRITTEN, signal)),
+    "patient watch": Array.fromAsync(patient.watch(WRITTEN, signal)),
+    "strict watch": Array.fromAsync(strict.watch(WRITTEN, signal)),
+    "holder": lock(patient),
+    "patient lock": world.sleep(500).then(() => lock(patient)),
+    "strict lock": world.sleep(500).then(() => lock(strict)),
+  };
+  const ends: Record<string, string> = {};
+  for (const [name, call] of Object.entries(calls)) {
+    call.then(() => ends[name] = "ended", ({ code }) => ends[name] = code);
+  }
+  return ends;
+}
+
+/** Starts watches of the key `last` that know all nodes, at one of them. Returns those that have seen it. */
+async function startRoamingWatches(operator: Operator, home: Machine): Promise<Set<string>> {
+  const { world, members } = operator.site;
+  const process = new Process(world, "10.1.0.1");
+  const program = { ...operator.programFor(Array.from(members, ({ url }) => url)), process };
+  const seen = new Set<string>();
+  process.mayDial = (to) => to === home.address;
+  for (const transport of ["HTTP", "WebSocket"] as const) {
+    const kv = connect(connectOptionsOf(program, transport));
+    world.spawn(async () => {
+      for await (const _ of kv.watch({ key: "last" })) seen.add(transport);
+    });
+  }
+  const denoKv = await openKv(connectOptionsOf(program));
+  world.spawn(async () => {
+    for await (const [{ value }] of denoKv.watch([["last"]])) if (value === 1) seen.add("Deno KV");
+  });
+  await world.sleep(2_000);
+  process.mayDial = () => true;
+  return seen;
+}
+
+Deno.test("health, metrics and logs name two hung disks, and the leader still serves reads", () =>
+  withThreeNodes(async (site, { operator }) => {
+    const leader = site.leader!;
+    const followers = followersOf(site);
+    for (const { drive } of followers) drive.extraMs = Infinity;
+    const { failures } = await sendRequests(operator, { machines: [leader], durationMs: 5_000 });
+    for (const failure of failures) assertMatch(failure, /^A put/);
+    assertEquals(
+      await problemsOf(operator),
+      [
+        `critical: Entries wait at the leader ${leader.nodeId}, and none has been committed for N s.`,
+        ...followers.flatMap(({ nodeId }) => [
+          `warning: The disk of ${nodeId} has not finished a sync for N s.`,
+          `warning: ${nodeId} has stopped advancing: it has stored no entry for N s.`,
+        ]),
+      ].sort(),
+    );
+    assertEquals(await probesOf(operator, leader), ["ok", "ok", "no_commits"]);
+    assertEquals(troublesOf(leader), new Set(["commit", "follower"]));
+    assertGreater(await metricOf(operator, leader, "raftkv_server_commit_pending_seconds"), 5);
+    for (const follower of followers) {
+      const stalled = `raftkv_network_peer_stalled_seconds{peer="${follower.nodeId}"}`;
+      assertGreater(await metricOf(operator, leader, stalled), 5);
+      assertGreater(await metricOf(operator, follower, "raftkv_disk_sync_pending_seconds"), 5);
+      assertEquals(troublesOf(follower), new Set(["sync"]));
+    }
+
+    site.endFaults();
+    await site.world.sleep(3_000);
+    assertEquals(await problemsOf(operator), []);
+  }));
+
+Deno.test("a sound cluster reports no stall while it idles, is busy or takes snapshots", () =>
+  withThreeNodes(async ({ world, members, leader }, { operator }) => {
+    await world.sleep(10_000);
+    const requests = sendRequests(operator, { machines: [...members], durationMs: 10_000 });
+    await world.sleep(9_000);
+    assertEquals(await problemsOf(operator), []);
+    await requests;
+    assertGreater(leader!.run!.status!.snapshotIndex, 0);
+    assertEquals([...members].flatMap(({ run }) => run!.troubles), []);
+  }, { snapshotLogBytes: 2_000 }));
+
+Deno.test("followers serve reads and are ready while a round trip to the leader takes 300 ms", () =>
+  withThreeNodes(async (site, { operator }) => {
+    const machines = followersOf(site);
+    site.network.delaysMs.set(site.leader!.address, 145);
+    const requests = sendRequests(operator, { machines, durationMs: 10_000 });
+    for (let count = 0; count < 10; count++) {
+      assertEquals(await probesOf(operator, machines[0]!), ["ok", "ok", "ok"]);
+    }
+    assertEquals((await requests).failures, []);
+  }));
