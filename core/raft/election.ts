@@ -55,7 +55,7 @@ function isInLeaderLease(state: NodeState<unknown>): boolean {
 }
 
 /**
- * Answers a pre-vote request without changing term, vote or timer. Of two pre-candidates that ask
+ * Answers a pre-vote request without changing term or vote. Of two pre-candidates that ask
  * each other, one becomes a follower.
  */
 export function onPreVoteRequest(
@@ -73,6 +73,8 @@ export function onPreVoteRequest(
     term: granted ? request.term : state.term,
     granted,
   });
+  // The peer asks for votes only after a sync. A rival that began meanwhile would split the vote.
+  if (granted && state.votesDueMs === -Infinity) allowForVotes(state);
   if (state.role.kind !== "pre_candidate") return;
   // Both would win the pre-vote and then split the vote.
   if (granted && isPreferred(state, from, request.last)) state.role = { kind: "follower" };
@@ -188,12 +190,17 @@ export function onTimeoutNow<Token>(state: NodeState<Token>, from: NodeId): void
 export function onVotePersisted<Token>(state: NodeState<Token>): void {
   const { role, leaderId, id } = state;
   if (leaderId !== null) return;
-  const allowanceMs = allowanceMsFor(state, VOTER_SYNCS);
-  state.votesDueMs = state.nowMs + allowanceMs;
-  state.electionDeadlineMs += allowanceMs;
+  allowForVotes(state);
   if (role.kind !== "candidate") return;
   role.votes.set(id, true);
   countVotes(state);
+}
+
+/** Postpones this node's next campaign by the time that its peers need to write their votes. */
+function allowForVotes(state: NodeState<unknown>): void {
+  const allowanceMs = allowanceMsFor(state, VOTER_SYNCS);
+  state.votesDueMs = state.nowMs + allowanceMs;
+  state.electionDeadlineMs += allowanceMs;
 }
 
 /** Counts a pre-vote. The node has already adopted the term of a refusal, if that is later. */

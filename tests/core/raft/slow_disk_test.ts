@@ -3,6 +3,7 @@ import type { NodeId } from "@raftkv/core/raft";
 import { RaftHarness } from "../../support/harness/raft_harness.ts";
 import {
   accepted,
+  append,
   heartbeat,
   heartbeatAnswer,
   preVote,
@@ -126,6 +127,17 @@ Deno.test("a candidate waits for the syncs of its voters, also after a refusal",
 // [E-21]
 Deno.test("one stall of its disk delays a candidate's next attempt only by seconds", () => {
   assertEquals(candidate(30_000).wait(6_000).node.role, "pre_candidate");
+});
+
+// [E-21]
+Deno.test("a node that grants a pre-vote waits for the candidate's sync, but only once", () => {
+  const harness = new RaftHarness({ term: 3 });
+  harness.receive("n2", append(3, { previous: [0, 0], entries: [3] })).wait(900).sync();
+  harness.node.onPeerDown("n2" as NodeId);
+  harness.receive("n3", preVoteRequest(4, [1, 3])).wait(1_750);
+  assertEquals(harness.node.role, "follower");
+  harness.receive("n3", preVoteRequest(4, [1, 3])).wait(100);
+  assertEquals(harness.node.role, "pre_candidate");
 });
 
 // [E-21]
