@@ -6,6 +6,8 @@ import { arrayBuffer } from "node:stream/consumers";
 import { addressOf, connectTcp } from "@raftkv/transport/internal";
 import type { OutgoingRequest } from "./host.ts";
 
+const BROKEN_OFF = "The connection has closed before the end of a response";
+
 /**
  * Returns the whole response from an `http:` URL.
  *
@@ -18,11 +20,15 @@ export async function fetchPlain(
   const socket = await connectTcp(addressOf(url), options.signal);
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      request(url, { ...options, createConnection: () => socket }, resolve).on("error", reject).end(
-        body,
-      );
+      request(url, { ...options, createConnection: () => socket }, resolve).on("error", reject)
+        // After a response that switches protocols, there is no other event.
+        .on("close", () => reject(new Error(BROKEN_OFF))).end(
+          body,
+        );
     });
-    const bytes = await arrayBuffer(response);
+    const bytes = await arrayBuffer(response).catch(() => {
+      throw new Error(BROKEN_OFF);
+    });
     const headers = Object.entries(response.headers).map(([name, value]) => [name, `${value}`]);
     return new Response(bytes.byteLength === 0 ? null : bytes, {
       status: response.statusCode!,
