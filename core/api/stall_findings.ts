@@ -33,7 +33,7 @@ function pendingSync({ id, host }: NodeStatusJson): readonly Finding[] {
     kind: "sync",
     level: "warning",
     problem: `The disk of ${id} has not finished a sync for ${describeAge(host.pendingSyncMs)}.`,
-    remedy: "Check its volume and the kernel's log. The node goes on when the sync ends.",
+    remedy: "Check its volume, the free space and the kernel's log. It goes on when the sync ends.",
   }];
 }
 

@@ -42,7 +42,7 @@ export class RaftView {
     return this.#node.stepDownReason;
   }
 
-  /** The match index of each follower that lacks entries and needs no snapshot; none unless this node leads. */
+  /** The match index of each follower of this node that lacks entries, unless a snapshot is under way. */
   get laggingFollowers(): ReadonlyMap<NodeId, LogIndex> {
     return this.#node.laggingFollowers;
   }

@@ -11,9 +11,10 @@ import { sendRequests, WRITTEN } from "../../../sim/nodes/liveness/requests.ts";
 import { runHealth } from "../../../sim/nodes/operator/health.ts";
 import type { Operator } from "../../../sim/nodes/operator/operator.ts";
 import { startEmpty } from "../../../sim/nodes/operator/repair.ts";
-import type { Machine } from "../../../sim/nodes/site/machine.ts";
+import { DATA, type Machine } from "../../../sim/nodes/site/machine.ts";
 import type { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
 import { Process } from "../../../sim/nodes/world/process.ts";
+import { STAGED_SNAPSHOT_NAME } from "../../../storage/snapshot/snapshot_header.ts";
 import { withThreeNodes } from "./three_nodes.ts";
 
 const USUAL_SIZES = { segmentBytes: LIMITS.segmentBytesMax, snapshotLogBytes: 2 ** 24 };
@@ -120,6 +121,7 @@ Deno.test("a disk that hangs is not given each copy of a chunk that the leader r
     drive.extraMs = Infinity;
     await sendRequests(operator, { machines: [site.leader!], durationMs: 30_000 });
     await site.world.sleep(60_000);
+    assertMatch((await problemsOf(operator)).join(), /has stopped advancing/);
     let createdFiles = 0;
     drive.mend();
     drive.fails = (kind) => {
@@ -130,6 +132,21 @@ Deno.test("a disk that hangs is not given each copy of a chunk that the leader r
     assertGreater(run!.installs, 0);
     // Each copy of the first chunk would begin a file.
     assertLess(createdFiles, 12);
+  }, { snapshotLogBytes: 2_000 }));
+
+Deno.test("a disk that hangs while it installs a snapshot is reported", () =>
+  withThreeNodes(async (site, { operator }) => {
+    const follower = followersOf(site)[0]!;
+    await follower.stop();
+    await sendRequests(operator, { machines: [site.leader!], durationMs: 10_000 });
+    follower.drive.onChange = () => {
+      if (follower.drive.files.fileNames(DATA).includes(STAGED_SNAPSHOT_NAME)) {
+        setSyncs([follower], Infinity);
+      }
+    };
+    follower.start();
+    await site.world.sleep(10_000);
+    assertEquals(await probesOf(operator, follower), ["ok", "disk_stalled", "disk_stalled"]);
   }, { snapshotLogBytes: 2_000 }));
 
 for (const role of ["follower", "leader"]) {

@@ -150,7 +150,7 @@ export const SLOWNESS: readonly Mutant[] = [
     row: "own 363",
     bug: "copies of a chunk pile up before a disk that hangs",
     file: "server/node/replica_loop.ts",
-    anchor: "        if (this.#isStaging) return;\n",
+    anchor: '        if (this.writes.has("chunk")) return;\n',
     replacement: "",
     killer: {
       harness: "test",

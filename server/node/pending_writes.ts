@@ -1,0 +1,35 @@
+// The work of the disk that a replica waits for. The monitor tells from it whether the disk hangs.
+
+/** A batch of the log, a received chunk of a snapshot, or the installation of a snapshot. */
+export type WriteKind = "batch" | "chunk" | "install";
+
+/** At most one write of each kind. Each step of a write has a number of its own. */
+export class PendingWrites {
+  readonly #steps: Record<WriteKind, number> = {
+    batch: Infinity,
+    chunk: Infinity,
+    install: Infinity,
+  };
+  #lastStep = 0;
+
+  /** The number of the step that has been pending longest; null if none is. */
+  get oldest(): number | null {
+    const step = Math.min(...Object.values(this.#steps));
+    return step === Infinity ? null : step;
+  }
+
+  /** Whether a write of this kind is pending. */
+  has(kind: WriteKind): boolean {
+    return this.#steps[kind] !== Infinity;
+  }
+
+  /** Records that a write has begun, or has advanced. */
+  onStep(kind: WriteKind): void {
+    this.#steps[kind] = ++this.#lastStep;
+  }
+
+  /** Records that a write has ended. */
+  onEnd(kind: WriteKind): void {
+    this.#steps[kind] = Infinity;
+  }
+}
