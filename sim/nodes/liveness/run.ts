@@ -47,8 +47,12 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
     heals: plan.heals || plan.faults.includes("lost-disk"),
     // The schedule reports a disk that hangs, which would count as an error.
     hasBackups: plan.hasBackups && !plan.faults.some((name) => /^(?:hung|bad)-disk$/.test(name)),
-    // A write that begins a segment waits for four syncs, so small ones would multiply the slowness.
-    ...plan.faults.includes("slow-disks") && { segmentBytes: LIMITS.segmentBytesMax },
+    ...plan.faults.includes("slow-disks") && {
+      // A write that begins a segment waits for four syncs, so small ones would multiply the slowness.
+      segmentBytes: LIMITS.segmentBytesMax,
+      // The leader must keep the writes of a few syncs, or a follower that keeps up would need snapshots.
+      snapshotLogBytes: Math.max(plan.snapshotLogBytes, 30_000),
+    },
   };
 }
 
@@ -66,7 +70,6 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
     if (plan.faults.includes("lost-disk")) await storm.finish("healing", heal);
     await storm.finish("preparation", (job) => load.prepare(job));
     succeeded = await liveSlowly(storm.operator, load);
-    site.calm();
     await storm.calmDown(load);
     load.end();
     await checkAgreement(site);
@@ -123,6 +126,7 @@ async function liveSlowly(operator: Operator, load: VirtualLoad): Promise<number
   await waiters.check();
   await checkReports(operator, slowness);
   isOver = true;
+  await slowness.end();
   return succeeded;
 }
 

@@ -64,7 +64,7 @@ export class Slowness {
     return [...this.#fates.keys()].filter((machine) => this.#fates.get(machine) === fate);
   }
 
-  /** Slows the machines down, until the site ends all faults. */
+  /** Slows the machines down. */
   begin(): void {
     const { world, network, plan: { faults } } = this.#site;
     const dice = world.diceFor("slowness");
@@ -84,5 +84,12 @@ export class Slowness {
       const [syncMs, delayMs] = [drive.syncMs, network.delaysMs.get(address)!].map(Math.round);
       world.note(`slowness: ${name} ${fate ?? "core"}, sync ${syncMs} ms, link ${delayMs} ms`);
     }
+  }
+
+  /** Ends all faults, and waits for the syncs that bad disks have begun. */
+  async end(): Promise<void> {
+    const syncsMs = this.machinesWith("bad-disk").map(({ drive }) => drive.syncMs);
+    this.#site.calm();
+    await this.#site.world.sleep(1.5 * Math.max(0, ...syncsMs));
   }
 }
