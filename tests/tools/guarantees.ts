@@ -57,6 +57,13 @@ export const GUARANTEES: Readonly<Record<string, readonly [Evidence, ...Evidence
     ["I58", "a change of leader fails the writes"],
     ["I22", "a node does not recognize its write in the log"],
   ],
+  "Slow disks and links": [
+    ["I88", "a leader steps down after any sync"],
+    ["I87", "a late read index is dropped"],
+    ["I87", "a node whose disk hangs keeps its watches"],
+    ["I59", "the wait for DNS counts against a request"],
+    ["test", "a leader keeps its term through a stall of all disks"],
+  ],
   "After a restart": [
     ["I57", "a restarted node answers from an empty store"],
     ["I57", "a node without a record takes the state of its start"],
