@@ -20,11 +20,11 @@ export async function fetchPlain(
   const socket = await connectTcp(addressOf(url), options.signal);
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      request(url, { ...options, createConnection: () => socket }, resolve).on("error", reject)
-        // After a response that switches protocols, there is no other event.
-        .on("close", () => reject(new Error(BROKEN_OFF))).end(
-          body,
-        );
+      const outgoing = request(url, { ...options, createConnection: () => socket }, resolve);
+      outgoing.on("error", reject);
+      // After a response that switches protocols, there is no other event.
+      outgoing.on("close", () => reject(new Error(BROKEN_OFF)));
+      outgoing.end(body);
     });
     const bytes = await arrayBuffer(response).catch(() => {
       throw new Error(BROKEN_OFF);
