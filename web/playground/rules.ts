@@ -12,7 +12,7 @@ export const RULE_FUNCTIONS = {
   "E-9": ["election.ts", "countVotes"],
   "E-11": ["election.ts", "onLeaderDisconnected"],
   "E-12": ["leader.ts", "isQuorumActive"],
-  "E-13": ["leader.ts", "isDiskStalled"],
+  "E-13": ["slow_disk.ts", "diskFaultOf"],
   "E-15": ["election.ts", "isPreferred"],
   "R-1": ["leader.ts", "becomeLeader"],
   "R-2": ["follower.ts", "onAppendRequest"],
@@ -28,7 +28,7 @@ export const RULE_FUNCTIONS = {
   "S-10": ["snapshot_demand.ts", "compactLog"],
   "M-3": ["quorum.ts", "quorumValue"],
   "M-5": ["membership_change.ts", "hasCaughtUp"],
-  "M-8": ["membership_change.ts", "stepDown"],
+  "M-8": ["membership_change.ts", "retire"],
   "Q-1": ["leader.ts", "confirmReads"],
   "Q-2": ["leader.ts", "confirmReads"],
 } as const;
