@@ -18,6 +18,14 @@ export interface Difference {
 /** All differences that are allowed. */
 export const DIFFERENCES: readonly Difference[] = [
   {
+    kind: "detail that no program can rely on",
+    reason: "The number of classes in the source of core/raft. Today's copy counts one more.",
+    tests: {
+      "13c6f511:tests/core/raft/node_memory_test.ts": ["toJSON leaves out no private field"],
+      "afd0609d:tests/core/raft/node_memory_test.ts": ["toJSON leaves out no private field"],
+    },
+  },
+  {
     kind: "corrected wrong result",
     reason: "A leader stepped down after a sync of a second, although no follower had stored its " +
       "entry either. In today's copies the followers acknowledge it.",
