@@ -158,7 +158,7 @@ export const CLUSTER_OPERATIONS = {
       role: "RaftRole",
       /** The leader that it follows, or null if it knows none. */
       leaderId: "string | null",
-      /** The reason of `unavailable`. */
+      /** The reason of `unavailable`; `disk_stalled` or `no_commits` if a disk hangs. */
       reason: "string?",
       /** With the reason `joining`: what the node waits for, once it has logged that. */
       problem: "string?",
@@ -170,8 +170,7 @@ export const CLUSTER_OPERATIONS = {
       health: "string?",
     },
     statuses: {
-      "503":
-        "`no_leader`, `no_commits`, `disk_stalled`, `joining`, `state_lost` (awaits a snapshot), `stopping`, `removed`.",
+      "503": "`no_leader`, `joining`, `state_lost` (awaits a snapshot), `stopping`, `removed`.",
     },
   },
   livez: {
