@@ -115,9 +115,22 @@ const ASKED_FOURTH: readonly Asked[] = [
 /** The flag that the fifth release added. */
 const ASKED_FIFTH: readonly Asked[] = [["health --compare --json"]];
 
+const SETTINGS = { stdin: '{"key":"host","value":"db.example"}\n{"key":"port","value":5432}\n' };
+
+/** The command and the flag that the sixth release added. */
+const ASKED_SIXTH: readonly Asked[] = [
+  ["import - --prefix app/ --json", {
+    stdin: '{"key":"port","value":1}\n{"key":"old","value":2}\n',
+  }],
+  ["sync - app/ --check --json", SETTINGS],
+  ["sync - app/ --delete --dry-run --show-values --json", SETTINGS],
+  ["sync - app/ --delete --yes --format raftkv --json", SETTINGS],
+  ["sync - app/ --check --json", SETTINGS],
+];
+
 /** Returns all runs that a release knows, in their order; `NODE` stands for the URL of the node. */
 export function commandLinesFor(commit: string): readonly CommandLine[] {
-  const added = [ASKED, ASKED_SECOND, ASKED_THIRD, ASKED_FOURTH, ASKED_FIFTH];
+  const added = [ASKED, ASKED_SECOND, ASKED_THIRD, ASKED_FOURTH, ASKED_FIFTH, ASKED_SIXTH];
   return knownTo(commit, added).map(([line, rest = {}]) => ({
     args: line.split(" ").map((word) => word.replace("\t", " ")),
     ...rest,

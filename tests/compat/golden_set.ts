@@ -26,6 +26,7 @@ export const GOLDEN_SETS: readonly string[] = [
   "v9/cluster",
   "v10/cluster",
   "v10/afd0609d",
+  "v10/b1d75142",
 ];
 
 /**

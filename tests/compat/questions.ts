@@ -248,9 +248,14 @@ const ASKED_FOURTH: readonly Asked[] = [
 /** The route that the fifth release added. */
 const ASKED_FIFTH: readonly Asked[] = [["GET /cluster/comparison?timeout=60s"]];
 
+/** The parameters that the sixth release added. */
+const ASKED_SIXTH: readonly Asked[] = [
+  ["GET /v1/search?prefix=shop/&contains=P/B&wholeKey=true&ignoreCase=true"],
+];
+
 /** Returns all requests that a release knows, in their order. */
 export function questionsFor(commit: string): readonly Question[] {
-  const added = [ASKED, ASKED_SECOND, ASKED_THIRD, ASKED_FOURTH, ASKED_FIFTH];
+  const added = [ASKED, ASKED_SECOND, ASKED_THIRD, ASKED_FOURTH, ASKED_FIFTH, ASKED_SIXTH];
   return knownTo(commit, added).map(([line, rest = {}]) => {
     const [method = "", path = ""] = line.split(" ");
     return { method, path, ...rest };

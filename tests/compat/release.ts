@@ -19,6 +19,9 @@ export const FOURTH_RELEASE = "13c6f511";
 /** The release that added the history of the log, and the comparison of contents. */
 export const FIFTH_RELEASE = "afd0609d";
 
+/** The release that added `raftkv sync`, and the memory of a node's process in its status. */
+export const SIXTH_RELEASE = "b1d75142";
+
 /** The newest cluster version that each release knows, oldest release first. */
 const CLUSTER_VERSIONS: ReadonlyMap<string, number> = new Map([
   [FIRST_RELEASE, 2],
@@ -26,6 +29,7 @@ const CLUSTER_VERSIONS: ReadonlyMap<string, number> = new Map([
   [THIRD_RELEASE, 4],
   [FOURTH_RELEASE, 7],
   [FIFTH_RELEASE, 10],
+  [SIXTH_RELEASE, 10],
 ]);
 
 /** All earlier releases, oldest first. */
