@@ -63,9 +63,9 @@ export interface CliContext {
   openFile(path: string): Promise<InputFile>;
   /**
    * Calls `stop` whenever the program is asked to stop; returns a function that ends the listening.
+   * Until then, the program keeps no debugger open after SIGUSR1.
    *
    * @param options `isServer`: whether the program is a server. As a daemon, a server outlives SIGHUP.
-   * It also keeps no debugger open after SIGUSR1.
    */
   onStop(stop: (reason: StopReason) => void, options?: { readonly isServer?: boolean }): () => void;
   /**

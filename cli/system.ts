@@ -155,7 +155,7 @@ function stopperOf({ keepsRunning }: { readonly keepsRunning: boolean }): CliCon
       Deno.addSignalListener(signal, listener);
       return () => Deno.removeSignalListener(signal, listener);
     });
-    if (isServer) listeners.push(closeDebuggers());
+    listeners.push(closeDebuggers());
     return () => listeners.forEach((unlisten) => unlisten());
   };
 }

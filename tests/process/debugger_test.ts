@@ -1,4 +1,4 @@
-// Deno opens its debugger at SIGUSR1, on a fixed port. So the node runs in a network of its own.
+// Deno opens its debugger at SIGUSR1, on a fixed port. So the program runs in a network of its own.
 
 import { assertEquals } from "@std/assert";
 import { nodeInvocation } from "../../cli/program.ts";
@@ -9,23 +9,53 @@ import { until } from "../support/harness/until.ts";
 import { NETWORK_NAMESPACES } from "../deploy/namespaces.ts";
 import { needs } from "../support/needs.ts";
 
-needs(NETWORK_NAMESPACES).test("a node closes the debugger that SIGUSR1 opens", async () => {
+const { test } = needs(NETWORK_NAMESPACES);
+
+const IN_OWN_NETWORK = ["--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"];
+const RAFTKV = [Deno.execPath(), "run", "--allow-all", MAIN];
+
+test("a node, and a command that watches it, close the debugger that SIGUSR1 opens", async () => {
   const serve = ["serve", "--listen", "127.0.0.1:8001", "--data", ":memory:"];
   const { executable, args } = nodeInvocation(MAIN, { dataDir: ".", args: serve });
   const line = [executable, ...args.filter((arg) => arg !== "--quiet")];
-  const inOwnNetwork = ["--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"];
-  await using node = new Program("unshare", [...inOwnNetwork, ...line]);
+  await using node = new Program("unshare", [...IN_OWN_NETWORK, ...line]);
   await until("it to lead", () => node.stdout.includes("leads in term"));
+  await assertClosesDebugger(node);
+  const curl = ["curl", "--fail", "--noproxy", "*", "http://127.0.0.1:8001/readyz"];
+  await runOrThrow("nsenter", [...networkOf(node), ...curl]);
+
+  const watch = [...RAFTKV, "watch", "--initial", "--node", "http://127.0.0.1:8001"];
+  const env = { NO_PROXY: "*" };
+  await using watcher = new Program("nsenter", [...networkOf(node), ...watch], { env });
+  await until("it to watch", () => watcher.stdout.includes("all keys"));
+  await assertClosesDebugger(watcher);
+  await assertStops(watcher);
+  await assertStops(node);
+});
+
+test("a proxy closes the debugger that SIGUSR1 opens", async () => {
+  await using proxy = new Program("unshare", [...IN_OWN_NETWORK, ...RAFTKV, "proxy"]);
+  await until("it to listen", () => proxy.stdout.includes("forwarding"));
+  await assertClosesDebugger(proxy);
+  await assertStops(proxy);
+});
+
+async function assertClosesDebugger(program: Program): Promise<void> {
   // Deno listens for the signal only after half a second.
   await until("the debugger to open", () => {
-    if (node.stderr.includes("Debugger listening")) return true;
-    node.signal("SIGUSR1");
+    if (program.stderr.includes("Debugger listening")) return true;
+    program.signal("SIGUSR1");
     return false;
   });
-  const inside = (...words: string[]) =>
-    runOrThrow("nsenter", ["--net", `--target=${node.pid}`, ...words]);
-  await until("it to close", async () => !(await inside("ss", "-Hltn")).includes(":9229"));
-  await inside("curl", "--fail", "--noproxy", "*", "http://127.0.0.1:8001/readyz");
-  node.signal("SIGTERM");
-  assertEquals((await node.ended).code, 0);
-});
+  const listening = () => runOrThrow("nsenter", [...networkOf(program), "ss", "-Hltn"]);
+  await until("it to close", async () => !(await listening()).includes(":9229"));
+}
+
+async function assertStops(program: Program): Promise<void> {
+  program.signal("SIGTERM");
+  assertEquals((await program.ended).code, 0);
+}
+
+function networkOf({ pid }: Program): string[] {
+  return ["--net", `--target=${pid}`];
+}
