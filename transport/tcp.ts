@@ -2,7 +2,7 @@
 
 import type { LookupAddress } from "node:dns";
 import { once } from "node:events";
-import { connect, type LookupFunction, type Socket, type TcpNetConnectOpts } from "node:net";
+import { BlockList, connect, type LookupFunction, type Socket } from "node:net";
 import { type Address, systemLookups } from "./lookup.ts";
 
 /** Whether a URL asks for TLS. */
@@ -22,16 +22,42 @@ export function addressOf(url: string): Address {
  * @throws {Error} if the lookup or the connection fails
  */
 export async function connectTcp(address: Address, signal: AbortSignal): Promise<Socket> {
-  // A permission for a name covers only the addresses that Deno looks up while it connects.
-  if (Deno.permissions.querySync({ name: "net" }).state !== "granted") {
-    return await systemLookups.accompany(address, signal, () => open(address, signal));
+  // A permission for a name counts only if Deno looks it up while it connects.
+  if (!isPermitted()) {
+    return await systemLookups.accompany(address, signal, () => openPermitted(address, signal));
   }
   const found = await systemLookups.lookUp(address, signal);
-  return await open({ ...address, lookup: answerWith(found) }, signal);
+  return await established(connect({ ...address, lookup: answerWith(found) }), signal);
 }
 
-async function open(options: TcpNetConnectOpts, signal: AbortSignal): Promise<Socket> {
-  const socket = connect(options).on("error", () => {});
+/**
+ * Connects, and skips the addresses that the permissions do not cover. That for a name covers only its
+ * first address. At any other Deno throws in a callback of its own, where no caller can catch it.
+ */
+function openPermitted(address: Address, signal: AbortSignal): Promise<Socket> {
+  const blockList = new BlockList();
+  const uncovered = new Set<string>();
+  let first: string | undefined;
+  const socket = connect({ ...address, blockList }).on("lookup", (error, ip, family) => {
+    if (error || ip === (first ??= ip)) return;
+    const host = `${family === 6 ? `[${ip}]` : ip}:${address.port}`;
+    if (isPermitted(host)) return;
+    blockList.addAddress(ip, family === 6 ? "ipv6" : "ipv4");
+    uncovered.add(host);
+  });
+  return established(socket, signal, uncovered);
+}
+
+function isPermitted(host?: string): boolean {
+  return Deno.permissions.querySync({ name: "net", ...host && { host } }).state === "granted";
+}
+
+async function established(
+  socket: Socket,
+  signal: AbortSignal,
+  uncovered: ReadonlySet<string> = new Set(),
+): Promise<Socket> {
+  socket.on("error", () => {});
   try {
     await once(socket, "connect", { signal });
     return socket.setNoDelay(true);
@@ -39,7 +65,11 @@ async function open(options: TcpNetConnectOpts, signal: AbortSignal): Promise<So
     socket.destroy();
     if (!(error instanceof AggregateError)) throw error;
     // The failure of a host with several addresses has no message.
-    throw new Error(error.errors.map(({ message }) => message).join(", "), { cause: error });
+    const reasons = [
+      ...error.errors.filter(({ code }) => code !== "ERR_IP_BLOCKED").map(({ message }) => message),
+      ...Array.from(uncovered, (host) => `--allow-net does not cover ${host}`),
+    ];
+    throw new Error(reasons.join(", "), { cause: error });
   }
 }
 

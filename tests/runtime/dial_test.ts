@@ -2,7 +2,7 @@
 
 import { assertLess } from "@std/assert";
 import { Ports } from "../support/harness/ports.ts";
-import { runOrThrow } from "../../tools/run.ts";
+import { run, runOrThrow } from "../../tools/run.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { NETWORK_NAMESPACES } from "../deploy/namespaces.ts";
 import { needs } from "../support/needs.ts";
@@ -80,5 +80,25 @@ needs(NETWORK_NAMESPACES).test(
       { flags: ["--allow-all"] },
     ) as number;
     assertFault(kept >= 50, { "transport/tls/connect.ts": "awaitGreeting can go" });
+  },
+);
+
+needs(NETWORK_NAMESPACES).test(
+  "the permission for a name covers only its first address",
+  async () => {
+    using files = new TemporaryDirectory();
+    const hosts = files.write("hosts", "127.0.0.4 kv.test\n127.0.0.5 kv.test\n");
+    const script = files.write(
+      "script.js",
+      `import { connect } from "node:net";
+    connect({ host: "kv.test", port: 8001 }).on("error", () => {});`,
+    );
+    const lines = `ip link set lo up; mount --bind "$1" /etc/hosts
+    exec "$0" run --no-config --no-prompt --allow-net=kv.test "$2"`;
+    const args = ["--net", "--mount", "sh", "-ec", lines, Deno.execPath(), hosts, script];
+    const { stdout, stderr } = await run("unshare", args);
+    assertFault((stdout + stderr).includes("Uncaught NotCapable"), {
+      "transport/tcp.ts": "openPermitted needs no list of blocked addresses",
+    });
   },
 );
