@@ -165,6 +165,20 @@ Deno.test("what a node has asked for by itself is done, and told as that", async
   assertMatch((await cluster.run(["member", "remove", "n1"])).stdout, /; 1 voter is left\n$/);
 });
 
+Deno.test("the replacement of a learner can be repeated", async () => {
+  await using cluster = new FakeMembership();
+  const url = "http://n5.test:8001";
+  cluster.members.push({ id: "n-5", url, role: "learner", incarnation: "5eed" });
+  const replace = (id: string, code: FailureCode) => {
+    cluster.failures = [code];
+    return cluster.run(["member", "replace", id, url]);
+  };
+  const { code, stdout, stderr } = await replace("n-4", "member_not_found");
+  assertEquals([code, stdout], [0, `n-5 at ${url} is already a member as a learner\n`]);
+  assertMatch(stderr, /there is no member n-4, so this command has changed nothing/);
+  assertEquals((await replace("n2", "already_member")).code, 1);
+});
+
 Deno.test("--wait shows how far a newcomer has come, and ends when it votes", async () => {
   await using cluster = new FakeMembership();
   cluster.onStatus = () => {

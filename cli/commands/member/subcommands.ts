@@ -45,7 +45,8 @@ export async function replace(
     const formerId = former?.id ?? id;
     if (member.replaces === formerId) return true;
     const hasLeft = response.members.every((each) => each.id !== formerId);
-    return hasLeft && (member.role === "voter" || member.role === former?.role);
+    // The role of a member that left before this command is unknown.
+    return hasLeft && (member.role === "voter" || member.role === (former?.role ?? "learner"));
   };
   return await takeIn(invocation, { request, url, isThere });
 }
@@ -133,7 +134,7 @@ async function takeIn(
   const any = (hasLearnerLeft ? voter?.url : endpointsOf(invocation)[0]) ?? "URL";
   const until = willVote
     ? "; it becomes a voter when it has caught up"
-    : ` as a learner${hasLearnerLeft ? `, in place of ${replaced}` : ""}`;
+    : ` as a learner${hasLearnerLeft && isNew ? `, in place of ${replaced}` : ""}`;
   const state = found.role === "voter" ? " and a voter" : until;
   const start = `start it with: raftkv serve --join ${any} --listen ${new URL(url).host}`;
   await output.result({
