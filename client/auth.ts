@@ -9,8 +9,8 @@ import type {
   RoleJson,
   TokenJson,
 } from "@raftkv/core/api";
-import { type Call, callOf } from "./http/operation.ts";
-import type { Requester } from "./http/requester.ts";
+import { type Call, callOf } from "./wire/operation.ts";
+import type { Requester } from "./request/requester.ts";
 import type { RequestOptions } from "./request_options.ts";
 
 /** Options of {@linkcode Auth.createToken}. */

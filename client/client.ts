@@ -20,8 +20,8 @@ import {
   type Send,
 } from "./bulk/mod.ts";
 import type { ClusterMethods } from "./cluster.ts";
-import { callOf, fieldsIn } from "./http/operation.ts";
-import type { Requester } from "./http/requester.ts";
+import { callOf, fieldsIn } from "./wire/operation.ts";
+import type { Requester } from "./request/requester.ts";
 import type { Elected, Kv } from "./kv.ts";
 import type { Claim, ClaimOptions } from "./lease/claim.ts";
 import type { RequestOptions } from "./request_options.ts";

@@ -2,7 +2,7 @@
 // `deno doc` ignores a comment on a re-export.
 
 import * as schema from "./collection/standard_schema.ts";
-import type { RawValue } from "./http/raw_json.ts";
+import type { RawValue } from "./wire/raw_json.ts";
 import * as compare from "./txn/compare.ts";
 import * as selection from "./txn/selection.ts";
 import type * as txn from "./txn/txn.ts";

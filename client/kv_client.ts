@@ -8,8 +8,8 @@ import type {
   RequestOf,
   ResponseOf,
 } from "@raftkv/core/api";
-import { hasShape } from "./http/response_checks.ts";
-import { httpSender } from "./http/attempt.ts";
+import { hasShape } from "./wire/response_checks.ts";
+import { httpSender } from "./connection/attempt.ts";
 import { Claim, type ClaimOptions } from "./lease/claim.ts";
 import { ClaimStore } from "./lease/claim_store.ts";
 import { claim, firstOf, tryClaim, WITHDRAW_MS_MAX } from "./lease/mutex.ts";
@@ -18,15 +18,15 @@ import { Places } from "./lease/places.ts";
 import { Updater } from "./updater.ts";
 import { type Client, type PlainMethods, plainMethods } from "./client.ts";
 import { Collection, type CollectionOptions } from "./collection/collection.ts";
-import { Discovery } from "./http/discovery.ts";
+import { Discovery } from "./nodes/discovery.ts";
 import { checkKey, orNull } from "./kv_error.ts";
 import type { Compacted, Deleted, Elected, Found, LeaseTime, ListPage } from "./kv.ts";
-import { rawOf } from "./http/raw_json.ts";
-import { EndpointPicker } from "./http/endpoint_picker.ts";
+import { rawOf } from "./wire/raw_json.ts";
+import { EndpointPicker } from "./nodes/endpoint_picker.ts";
 import type { Lease } from "./lease/lease.ts";
 import { ELECTIONS, LOCKS } from "./lease/claim_keys.ts";
 import { Leases } from "./lease/leases.ts";
-import { callOf } from "./http/operation.ts";
+import { callOf } from "./wire/operation.ts";
 import {
   conditionFields,
   type ConnectOptions,
@@ -42,12 +42,12 @@ import {
 } from "./options.ts";
 import { type RequestOptions, TIMEOUT_MS_DEFAULT, timeoutMsOf } from "./request_options.ts";
 import { entriesOf, stateOf } from "./watch/listing.ts";
-import { Requester } from "./http/requester.ts";
+import { Requester } from "./request/requester.ts";
 import { type Selection, selectionFields } from "./txn/selection.ts";
 import type { StandardSchema } from "./collection/standard_schema.ts";
-import { SocketPool } from "./socket/socket_pool.ts";
-import { socketWatch } from "./socket/socket_watch.ts";
-import { systemTimers } from "./http/timers.ts";
+import { SocketPool } from "./connection/socket_pool.ts";
+import { socketWatch } from "./connection/socket_watch.ts";
+import { systemTimers } from "./time/timers.ts";
 import { Txn } from "./txn/txn.ts";
 import {
   type Entry,
@@ -68,9 +68,9 @@ import {
 } from "./watch/watcher.ts";
 import type { WatchEvent, WatchOptions } from "./watch/watch_event.ts";
 import { ownStoreWatch } from "./watch/own_store_watch.ts";
-import { httpWatch } from "./watch/watch_stream.ts";
+import { httpWatch } from "./connection/watch_stream.ts";
 import { type Auth, authCalls } from "./auth.ts";
-import { transportOf } from "./http/transport.ts";
+import { transportOf } from "./connection/transport.ts";
 
 /** Implements {@linkcode Client} over HTTP and WebSockets. */
 class KvClient implements Omit<Client, keyof PlainMethods> {

@@ -41,7 +41,7 @@ export {
   whenEvery,
 } from "./txn/compare.ts";
 export type { Compacted, Deleted, Elected, Found, Kv, LeaseTime, ListPage } from "./kv.ts";
-export { type Kept, parseRaw, rawJson, RawValue } from "./http/raw_json.ts";
+export { type Kept, parseRaw, rawJson, RawValue } from "./wire/raw_json.ts";
 export { connect } from "./kv_client.ts";
 export { KvError, type KvErrorCode, type KvErrorDetail } from "./kv_error.ts";
 export type { Lease } from "./lease/lease.ts";
@@ -93,11 +93,11 @@ export type {
   WatchEvent,
   WatchOptions,
 } from "./watch/watch_event.ts";
-export type { Fetch } from "./http/attempt.ts";
+export type { Fetch } from "./connection/attempt.ts";
 export type { RequestOptions } from "./request_options.ts";
-export type { OpenSocket, SocketLike } from "./socket/socket.ts";
+export type { OpenSocket, SocketLike } from "./connection/socket.ts";
 export type { Auth, CertificateOptions, TokenOptions } from "./auth.ts";
-export type { Timers } from "./http/timers.ts";
+export type { Timers } from "./time/timers.ts";
 export type {
   AnswerHeader,
   AuthAnswer,

@@ -1,14 +1,14 @@
 // The options of a client and its methods.
 
 import type { Json } from "@raftkv/core/api";
-import type { Fetch } from "./http/attempt.ts";
+import type { Fetch } from "./connection/attempt.ts";
 import type { ClaimOptions } from "./lease/claim.ts";
-import type { OperationFields } from "./http/operation.ts";
+import type { OperationFields } from "./wire/operation.ts";
 import type { RequestOptions } from "./request_options.ts";
 import { revisionOf, type Seen } from "./txn/compare.ts";
 import type { Selection } from "./txn/selection.ts";
-import type { OpenSocket } from "./socket/socket.ts";
-import type { Timers } from "./http/timers.ts";
+import type { OpenSocket } from "./connection/socket.ts";
+import type { Timers } from "./time/timers.ts";
 import type { Storable } from "./txn/value.ts";
 import type { Lifetime } from "./txn/txn_operation.ts";
 

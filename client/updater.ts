@@ -1,10 +1,10 @@
 // Changes values that other clients may change at the same time.
 
 import type { PutAnswer } from "@raftkv/core/api";
-import { Limiter } from "./http/limiter.ts";
-import { RequestScope } from "./http/request_scope.ts";
-import { backoffMs } from "./http/retry.ts";
-import type { Timers } from "./http/timers.ts";
+import { Limiter } from "./request/limiter.ts";
+import { RequestScope } from "./time/request_scope.ts";
+import { backoffMs } from "./request/retry.ts";
+import type { Timers } from "./time/timers.ts";
 import type { Kv } from "./kv.ts";
 import { KvError } from "./kv_error.ts";
 import type { PutOptions } from "./options.ts";

@@ -1,7 +1,7 @@
 // Finds the writes that bring a prefix back to an earlier state.
 
 import type { TypeOf } from "@raftkv/core/api";
-import { rawOf, type RawValue } from "../http/raw_json.ts";
+import { rawOf, type RawValue } from "../wire/raw_json.ts";
 import { orNull } from "../kv_error.ts";
 import { isClaimKey } from "../lease/claim_keys.ts";
 import {

@@ -1,7 +1,7 @@
 // Keys under one prefix, whose values have one schema.
 
 import type { DeleteAnswer, Json, PutAnswer } from "@raftkv/core/api";
-import { keepRaw, rawOf } from "../http/raw_json.ts";
+import { keepRaw, rawOf } from "../wire/raw_json.ts";
 import {
   type ListOptions,
   PAGE_SIZE_MAX,

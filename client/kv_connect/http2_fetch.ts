@@ -1,9 +1,9 @@
 // A `fetch` with one HTTP/2 connection for each node, with or without TLS.
 
-import type { Fetch } from "../http/attempt.ts";
-import { bodyOf, type Incoming } from "../http/node_transport.ts";
-import { ProxyBypass } from "../http/proxy_bypass.ts";
-import { denoClientOf, type Runtime } from "../http/transport.ts";
+import type { Fetch } from "../connection/attempt.ts";
+import { bodyOf, type Incoming } from "../connection/node_transport.ts";
+import { ProxyBypass } from "../connection/proxy_bypass.ts";
+import { denoClientOf, type Runtime } from "../connection/transport.ts";
 import type { TlsOptions } from "../options.ts";
 
 /** A `fetch`, and the end of its connections. */

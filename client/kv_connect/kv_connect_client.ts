@@ -6,17 +6,17 @@
  */
 
 import { isDatabaseName, OPERATIONS } from "@raftkv/core/api";
-import { type Fetch, httpSender } from "../http/attempt.ts";
-import { Discovery } from "../http/discovery.ts";
-import { EndpointPicker } from "../http/endpoint_picker.ts";
-import { Limiter } from "../http/limiter.ts";
-import { onAbort, RequestScope } from "../http/request_scope.ts";
-import type { Call } from "../http/operation.ts";
-import { Requester } from "../http/requester.ts";
-import { hasShape, isStream } from "../http/response_checks.ts";
-import { backoffMs } from "../http/retry.ts";
-import { systemTimers, type Timers } from "../http/timers.ts";
-import { transportOf } from "../http/transport.ts";
+import { type Fetch, httpSender } from "../connection/attempt.ts";
+import { Discovery } from "../nodes/discovery.ts";
+import { EndpointPicker } from "../nodes/endpoint_picker.ts";
+import { Limiter } from "../request/limiter.ts";
+import { onAbort, RequestScope } from "../time/request_scope.ts";
+import type { Call } from "../wire/operation.ts";
+import { Requester } from "../request/requester.ts";
+import { hasShape, isStream } from "../wire/response_checks.ts";
+import { backoffMs } from "../request/retry.ts";
+import { systemTimers, type Timers } from "../time/timers.ts";
+import { transportOf } from "../connection/transport.ts";
 import { KvError } from "../kv_error.ts";
 import type { ConnectOptions } from "../options.ts";
 import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "../request_options.ts";

@@ -1,7 +1,7 @@
 // Splits the response to a watch of KV Connect into its messages.
 
-import { onAbort } from "../http/request_scope.ts";
-import type { Timers } from "../http/timers.ts";
+import { onAbort } from "../time/request_scope.ts";
+import type { Timers } from "../time/timers.ts";
 
 /** The silence after which a node counts as hung: it sends a ping every five seconds. */
 const SILENCE_MS_MAX = 7_000;

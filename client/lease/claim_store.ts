@@ -1,6 +1,6 @@
 // The requests that locks and elections send.
 
-import type { Timers } from "../http/timers.ts";
+import type { Timers } from "../time/timers.ts";
 import type { Kv } from "../kv.ts";
 import type { RequestOptions } from "../request_options.ts";
 import { when, whenCount } from "../txn/compare.ts";

@@ -1,9 +1,9 @@
 // Renews a lease, and reports when it has ended.
 
 import { KvError, withCause } from "../kv_error.ts";
-import { onAbort } from "../http/request_scope.ts";
+import { onAbort } from "../time/request_scope.ts";
 import type { LeaseRequestOptions, RequestOptions } from "../request_options.ts";
-import type { Timers } from "../http/timers.ts";
+import type { Timers } from "../time/timers.ts";
 
 /** A lease as of its grant or a renewal. */
 export interface LeaseTerm {

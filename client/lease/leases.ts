@@ -1,15 +1,15 @@
 // The leases of a client: grants, adopts and reads them.
 
-import type { Discovery } from "../http/discovery.ts";
-import { callOf } from "../http/operation.ts";
+import type { Discovery } from "../nodes/discovery.ts";
+import { callOf } from "../wire/operation.ts";
 import { orNull } from "../kv_error.ts";
 import type { LeaseTime } from "../kv.ts";
 import { inStoreOf, type LeaseTerm, withTimeLeft } from "./keep_alive.ts";
 import { Lease, type LeaseContext } from "./lease.ts";
 import { type LeaseOptions, readFields, type ReadOptions } from "../options.ts";
 import type { RequestOptions } from "../request_options.ts";
-import type { Requester } from "../http/requester.ts";
-import type { Timers } from "../http/timers.ts";
+import type { Requester } from "../request/requester.ts";
+import type { Timers } from "../time/timers.ts";
 
 /** The options of {@linkcode Leases}. */
 export interface LeasesContext {

@@ -12,8 +12,8 @@ import { inStoreOf, KeepAlive, type LeaseTerm, withTimeLeft } from "./keep_alive
 import { KvError, withCause } from "../kv_error.ts";
 import type { LeaseContext } from "./lease.ts";
 import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
-import { RequestScope } from "../http/request_scope.ts";
-import { backoffMs } from "../http/retry.ts";
+import { RequestScope } from "../time/request_scope.ts";
+import { backoffMs } from "../request/retry.ts";
 import type { Entry } from "../txn/txn_operation.ts";
 import type { Value } from "../txn/value.ts";
 

@@ -1,6 +1,6 @@
 // The places of a client in the queues of locks and elections, which it gives up when it closes.
 
-import type { Timers } from "../http/timers.ts";
+import type { Timers } from "../time/timers.ts";
 
 /** A place in a queue. */
 interface Place {

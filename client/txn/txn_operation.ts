@@ -2,7 +2,7 @@
 
 import type { Json, KeyValueJson } from "@raftkv/core/api";
 import { type Selection, selectionFields } from "./selection.ts";
-import type { Kept } from "../http/raw_json.ts";
+import type { Kept } from "../wire/raw_json.ts";
 import { type Storable, valueFields } from "./value.ts";
 
 /** The new state of a key after a write. */

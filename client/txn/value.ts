@@ -1,7 +1,7 @@
 // Converts values between programs and the store: JSON with all its digits, and bytes.
 
 import type { Json, KeyValueJson } from "@raftkv/core/api";
-import { jsonOf, numbersIn, rawOf, RawValue } from "../http/raw_json.ts";
+import { jsonOf, numbersIn, rawOf, RawValue } from "../wire/raw_json.ts";
 
 /** A value that can be stored: JSON or bytes. */
 export type Value = Json | Uint8Array;

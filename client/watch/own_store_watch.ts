@@ -1,8 +1,8 @@
 // Keeps a watch within the client's store, and lets the client learn from it as from a request.
 
-import type { Discovery } from "../http/discovery.ts";
-import type { EndpointPicker } from "../http/endpoint_picker.ts";
-import { type OpenWatch, WatchBroken } from "./watch_stream.ts";
+import type { Discovery } from "../nodes/discovery.ts";
+import type { EndpointPicker } from "../nodes/endpoint_picker.ts";
+import { type OpenWatch, WatchBroken } from "../connection/watch_stream.ts";
 
 /**
  * Opens watches that end as soon as their node proves to belong to another store. The caller must abort

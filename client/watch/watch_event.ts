@@ -1,6 +1,6 @@
 // The options and events of a watch.
 
-import type { ResponseSource } from "../http/response_source.ts";
+import type { ResponseSource } from "../wire/response_source.ts";
 import type { Json, TypeOf } from "@raftkv/core/api";
 import type { Selection } from "../txn/selection.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";

@@ -2,14 +2,14 @@
 // from a list of the current entries if the next revisions were compacted.
 
 import { KvError } from "../kv_error.ts";
-import type { EndpointPicker } from "../http/endpoint_picker.ts";
-import { RequestScope, TIMED_OUT } from "../http/request_scope.ts";
-import { backoffMs, silence } from "../http/retry.ts";
+import type { EndpointPicker } from "../nodes/endpoint_picker.ts";
+import { RequestScope, TIMED_OUT } from "../time/request_scope.ts";
+import { backoffMs, silence } from "../request/retry.ts";
 import { selectionFields } from "../txn/selection.ts";
-import type { Timers } from "../http/timers.ts";
+import type { Timers } from "../time/timers.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
 import type { WatchEvent, WatchMessage, WatchMessageEvent, WatchOptions } from "./watch_event.ts";
-import { type OpenWatch, WatchBroken, type WatchFields } from "./watch_stream.ts";
+import { type OpenWatch, WatchBroken, type WatchFields } from "../connection/watch_stream.ts";
 
 /** The options of a watcher. */
 export interface WatcherContext {

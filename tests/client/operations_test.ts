@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { type Client, connect, KvError } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
-import { hasShape } from "../../client/http/response_checks.ts";
+import { hasShape } from "../../client/wire/response_checks.ts";
 import { InProcessCluster, outcomeOf } from "../support/harness/in_process_cluster.ts";
 
 async function useEachMethod(kv: Client): Promise<void> {

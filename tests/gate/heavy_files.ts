@@ -5,7 +5,7 @@ export const HEAVY_FILES: ReadonlySet<string> = new Set([
   "tests/cli/queue_test.ts",
   "tests/cli/snapshot_test.ts",
   "tests/client/denokv/queue_test.ts",
-  "tests/client/exactly_once_test.ts",
+  "tests/client/request/exactly_once_test.ts",
   "tests/core/kv/arena_compactor_test.ts",
   "tests/core/kv/idempotency_test.ts",
   "tests/core/kv/memory_test.ts",

@@ -3,7 +3,7 @@
 import type { ConnectOptions, Fetch } from "@raftkv/client";
 import type { Draw } from "../../sim/nodes/workloads/draw.ts";
 import { PROTOCOLS, User } from "../../sim/nodes/workloads/user.ts";
-import { systemTimers } from "../../client/http/timers.ts";
+import { systemTimers } from "../../client/time/timers.ts";
 
 /** The ways of the client to a node. */
 export const TRANSPORTS = ["WebSocket", "HTTP/1.1", "HTTP/2"] as const;

@@ -60,7 +60,7 @@ Deno.test("fetch sends a POST again when a reused connection breaks", async () =
   using client = server.client();
   await (await fetch(server.url, { method: "POST", body: "first", client })).bytes();
   await fetch(server.url, { method: "POST", body: "second", client }).catch(() => {});
-  assertFault(copies > 1, { "client/http/sending_once.ts": "Deno needs no Blob as the body" });
+  assertFault(copies > 1, { "client/connection/sending_once.ts": "Deno needs no Blob as the body" });
 });
 
 Deno.test("fetch keeps an HTTP/2 connection whose server has never answered", async () => {
@@ -85,7 +85,7 @@ Deno.test("fetch keeps an HTTP/2 connection whose server has never answered", as
   }
   assertFault(used.size === 1, {
     "cli/connect/client_transport.ts": "connections with TLS may use HTTP/2",
-    "client/http/transport.ts": "one reason less for HTTP1_ONLY",
+    "client/connection/transport.ts": "one reason less for HTTP1_ONLY",
   });
 });
 
@@ -104,7 +104,7 @@ Deno.test("fetch sends a request for this machine to the proxy of the environmen
   assertEquals(await answer({ NO_PROXY: "127.0.0.1" }), "server");
   assertFault(await answer({ NO_PROXY: "", no_proxy: "" }) === "proxy", {
     "cli/connect/client_transport.ts": "the direct connection to this machine can go",
-    "client/http/proxy_bypass.ts": "the file can go",
+    "client/connection/proxy_bypass.ts": "the file can go",
     "server/host/system_proxy_bypass.ts": "one reason less for directWay",
   });
 });

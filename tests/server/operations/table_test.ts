@@ -3,7 +3,7 @@
 import { assert, assertEquals } from "@std/assert";
 import * as api from "@raftkv/core/api";
 import { ATOMIC_WRITE, SNAPSHOT_READ, WATCH } from "@raftkv/core/kv-connect";
-import { httpRequestOf } from "../../../client/http/operation.ts";
+import { httpRequestOf } from "../../../client/wire/operation.ts";
 import { type Schema, schemaOfShape, schemaOfZod } from "../../../server/openapi/json_schema.ts";
 import { ROUTES, SOCKET_OPERATIONS } from "../../../server/operations/routes.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";

@@ -46,19 +46,19 @@ export const CLIENT: readonly Mutant[] = [
   {
     row: "C3",
     bug: "a node that answers for another cluster is written to",
-    file: "client/http/endpoint_picker.ts",
+    file: "client/nodes/endpoint_picker.ts",
     anchor: "    return source !== undefined && isOtherStore(this.#store, source);",
     replacement: "    return source !== undefined && isOtherStore({}, source);",
     killer: {
       harness: "test",
-      file: "client/endpoints_test.ts",
+      file: "client/nodes/endpoints_test.ts",
       name: "behind an address that was learnt there may be another cluster: it gets nothing",
     },
   },
   {
     row: "C4",
     bug: "a write overtakes the watch that was asked for before it",
-    file: "client/http/requester.ts",
+    file: "client/request/requester.ts",
     anchor: "    if (this.#holds.size > 0) {",
     replacement: "    if (this.#holds.size > 1_000) {",
     killer: {
@@ -75,14 +75,14 @@ export const CLIENT: readonly Mutant[] = [
     replacement: "quietBookmarks < 0",
     killer: {
       harness: "test",
-      file: "client/socket_test.ts",
+      file: "client/connection/socket_test.ts",
       name: "a watch leaves a node that follows no leader any more",
     },
   },
   {
     row: "C6",
     bug: "a watch that a node takes late leaves out what its client has written",
-    file: "client/http/requester.ts",
+    file: "client/request/requester.ts",
     anchor: "      for (const watch of this.#holds) watch.startFrom(this.#revision + 1);\n",
     replacement: "",
     killer: {
@@ -99,31 +99,31 @@ export const CLIENT: readonly Mutant[] = [
     replacement: "decodeAcceptedStore(accept.slice(0, 0))",
     killer: {
       harness: "test",
-      file: "client/stores_test.ts",
+      file: "client/nodes/stores_test.ts",
       name: "another store at a member's URL applies no change",
     },
   },
   {
     row: "own 261",
     bug: "a client sends a change over the socket of another store",
-    file: "client/socket/socket_pool.ts",
+    file: "client/connection/socket_pool.ts",
     anchor: "isOtherStore(store, socket.from)",
     replacement: "isOtherStore(store, {})",
     killer: {
       harness: "test",
-      file: "client/stores_test.ts",
+      file: "client/nodes/stores_test.ts",
       name: "another store at a member's URL applies no change",
     },
   },
   {
     row: "own 262",
     bug: "a client takes its session into the next store",
-    file: "client/http/requester.ts",
+    file: "client/request/requester.ts",
     anchor: "ticket.generation !== endpoints.generation",
     replacement: "ticket.generation > endpoints.generation",
     killer: {
       harness: "test",
-      file: "client/stores_test.ts",
+      file: "client/nodes/stores_test.ts",
       name: "a client follows a new start, in a new session",
     },
   },
@@ -135,19 +135,19 @@ export const CLIENT: readonly Mutant[] = [
     replacement: "position.isBehind &&= (",
     killer: {
       harness: "test",
-      file: "client/stores_test.ts",
+      file: "client/nodes/stores_test.ts",
       name: "a watch follows a new start with a reset",
     },
   },
   {
     row: "own 264",
     bug: "a client leaves a store that has a quorum",
-    file: "client/http/discovery.ts",
+    file: "client/nodes/discovery.ts",
     anchor: "read !== null && showsNoQuorum(read)",
     replacement: "read !== null || showsNoQuorum(read!)",
     killer: {
       harness: "test",
-      file: "client/endpoints_test.ts",
+      file: "client/nodes/endpoints_test.ts",
       name:
         "a client follows a recovery once the old cluster has no quorum, and notices its return",
     },

@@ -63,7 +63,7 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 204",
     bug: "the client takes a refused connection for a write that was never sent",
-    file: "client/http/attempt.ts",
+    file: "client/connection/attempt.ts",
     anchor: "fetchOnce === null ? resendingSender(send) : senderOn(fetchOnce)",
     replacement: "send",
     killer: nodeSeeds(["I21", "I22", "I23", "I29"], { only: ["last-word"], plan: ["1 nodes"] }),
@@ -301,7 +301,7 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 242",
     bug: "a client tells stores apart by the cluster id alone",
-    file: "client/http/response_source.ts",
+    file: "client/wire/response_source.ts",
     anchor: 'storeId: headers.get("RaftKV-Store"),',
     replacement: "storeId: null,",
     killer: nodeSeeds(["I61", "I69"], {

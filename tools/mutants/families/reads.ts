@@ -127,12 +127,12 @@ export const READS: readonly Mutant[] = [
   {
     row: "L10",
     bug: "a client repeats a write in a new session although the first may have happened",
-    file: "client/http/retry.ts",
+    file: "client/request/retry.ts",
     anchor: 'if (!mayBeApplied && outcomeOf(failure) === "not_applied") return',
     replacement: 'if (outcomeOf(failure) === "not_applied") return',
     killer: {
       harness: "test",
-      file: "client/failover_test.ts",
+      file: "client/request/failover_test.ts",
       name: "a session that expired after a lost answer leaves the outcome unknown",
     },
   },

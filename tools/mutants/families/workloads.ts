@@ -19,7 +19,7 @@ export const WORKLOADS: readonly Mutant[] = [
   {
     row: "own 291",
     bug: "a client keeps the member list of its start",
-    file: "client/http/discovery.ts",
+    file: "client/nodes/discovery.ts",
     anchor: "if (!isLearning) return;",
     replacement: "if (!isLearning || this.#membersIndex.learned >= 0) return;",
     killer: nodeSeeds(["I78"], { ...SHORT, only: ["turnover"] }),
@@ -27,7 +27,7 @@ export const WORKLOADS: readonly Mutant[] = [
   {
     row: "own 292",
     bug: "a client with discover: false uses other members",
-    file: "client/http/discovery.ts",
+    file: "client/nodes/discovery.ts",
     anchor: "if (!isLearning) return;",
     replacement: "",
     killer: nodeSeeds(["I78"], { ...SHORT, only: ["crash"] }),
@@ -75,7 +75,7 @@ export const WORKLOADS: readonly Mutant[] = [
   {
     row: "own 298",
     bug: "a client reports a write whose response is lost as not applied",
-    file: "client/http/retry.ts",
+    file: "client/request/retry.ts",
     anchor: 'case "lost":\n      return "unknown";',
     replacement: 'case "lost":\n      return "not_applied";',
     killer: nodeSeeds(["I21"], { ...THREE, only: ["late-clients"] }),
@@ -83,7 +83,7 @@ export const WORKLOADS: readonly Mutant[] = [
   {
     row: "own 299",
     bug: "a client retries a write without its idempotency key",
-    file: "client/http/requester.ts",
+    file: "client/request/requester.ts",
     anchor: "withKey(call, slot), history)",
     replacement: "history.attempts > 0 ? call : withKey(call, slot), history)",
     killer: nodeSeeds(["I22"], { ...THREE, only: ["last-word", "reset"] }),

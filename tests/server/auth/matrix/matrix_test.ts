@@ -10,7 +10,7 @@ import { systemHost } from "../../../../server/host/system_host.ts";
 import { listen } from "../../../../server/listener/listener.ts";
 import { LISTENER_LIMITS } from "../../../../server/listener/options.ts";
 import { http2Fetch } from "../../../../client/kv_connect/http2_fetch.ts";
-import { transportOf } from "../../../../client/http/transport.ts";
+import { transportOf } from "../../../../client/connection/transport.ts";
 import { DirectConnections } from "../../../../cli/connect/client_transport.ts";
 import { ok } from "../../../support/harness/raw_http.ts";
 import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts";

@@ -1,0 +1,57 @@
+// Decides whether a request that `fetch` rejected was sent. The standard has no field for it, so
+// this reads what each runtime adds. In doubt the request may have been sent. An error tells only of the
+// last copy of a request; `resending.ts` covers earlier ones.
+
+import type { AttemptFailure } from "../request/retry.ts";
+
+/** System calls of Node that run before a byte is sent. */
+const SYSCALLS_BEFORE_SENDING: readonly unknown[] = ["connect", "getaddrinfo"];
+
+/** The end of a request that was given up while a lookup of its host had no answer. */
+export class UnansweredLookupError extends Error {
+  override readonly name = "UnansweredLookupError";
+  /** Whether the request may have taken a proxy or an open connection. */
+  readonly mayBeSent: boolean;
+
+  constructor(host: string, { mayBeSent }: { readonly mayBeSent: boolean }) {
+    super(`DNS has not answered the lookup of ${host}`);
+    this.mayBeSent = mayBeSent;
+  }
+}
+
+/** Returns `refused` for a request that was certainly not sent, else `lost`. */
+export function classifyNetworkError(error: unknown): AttemptFailure {
+  const message = describeNetworkError(error);
+  return { kind: wasNotSent(error) ? "refused" : "lost", message };
+}
+
+/** Whether the `fetch` of Node has given up its connection, as it does after ten seconds. */
+export function isConnectTimeout(error: unknown): boolean {
+  const cause = causeOf(error);
+  return cause !== undefined && "code" in cause && cause.code === "UND_ERR_CONNECT_TIMEOUT";
+}
+
+function wasNotSent(error: unknown): boolean {
+  if (error instanceof UnansweredLookupError) return !error.mayBeSent;
+  const cause = causeOf(error);
+  // An older Deno has no cause, and the phase in the message.
+  if (cause === undefined) return String(error).includes("client error (Connect)");
+  // Deno (hyper) names the phase that failed, Node the system call or undici's own code.
+  if (cause.message.includes("client error (Connect)")) return true;
+  if (isConnectTimeout(error)) return true;
+  if ("syscall" in cause && SYSCALLS_BEFORE_SENDING.includes(cause.syscall)) return true;
+  return cause instanceof AggregateError && cause.errors.length > 0 &&
+    cause.errors.every((each) => wasNotSent({ cause: each }));
+}
+
+function describeNetworkError(error: unknown): string {
+  const cause = causeOf(error);
+  const text = cause?.message || (error instanceof Error ? error.message : String(error));
+  // Deno's text starts with the address and the phase, which the caller knows.
+  return text.replace(/^.*client error \(\w+\): /s, "");
+}
+
+function causeOf(error: unknown): Error | undefined {
+  if (typeof error !== "object" || error === null || !("cause" in error)) return undefined;
+  return error.cause instanceof Error ? error.cause : undefined;
+}

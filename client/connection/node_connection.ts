@@ -1,0 +1,127 @@
+/**
+ * Single requests to one node, without retries, sessions or discovery. The dashboard uses them,
+ * since it shows the state and the failures of the node that serves it. Programs use `connect`.
+ *
+ * @module
+ */
+
+import { type OperationName, type RequestOf, type ResponseOf, specOf } from "@raftkv/core/api";
+import { KvError } from "../kv_error.ts";
+import { type Fetch, resultOf } from "./attempt.ts";
+import { parseEndpoint } from "../nodes/endpoint_picker.ts";
+import { callOf, httpRequestOf, type OperationRequest } from "../wire/operation.ts";
+import { afterResending } from "./resending.ts";
+import { outcomeOf } from "../request/retry.ts";
+import { sendingOnce } from "./sending_once.ts";
+
+export { KvError };
+export { RawValue } from "../wire/raw_json.ts";
+
+/** The options of a {@linkcode NodeConnection}. */
+export interface NodeConnectionOptions {
+  /** The bearer token of all requests. */
+  readonly token?: string | undefined;
+  /** The time limit of each request, in milliseconds. */
+  readonly timeoutMs: number;
+}
+
+/** A value as the node stores it, and its history. */
+export interface StoredBytes {
+  /** The bytes of the value. */
+  readonly bytes: Uint8Array;
+  /** The way in which it was written. */
+  readonly encoding: "text" | "json" | "bytes";
+  /** The revision of its last change. */
+  readonly modRevision: number;
+  /** The number of writes since the key was created. */
+  readonly version: number;
+  /** The lease that the key is attached to. */
+  readonly lease: string | null;
+}
+
+const fetchAny: Fetch = (url, init) => fetch(url, init);
+const fetchOnce = sendingOnce(fetchAny);
+
+/** Sends requests to one node. They reject with a {@linkcode KvError}. */
+export class NodeConnection {
+  readonly #endpoint: string;
+  readonly #options: NodeConnectionOptions;
+
+  /** Creates a connection to a base URL, which may have a path. */
+  constructor(endpoint: string, options: NodeConnectionOptions) {
+    this.#endpoint = parseEndpoint(endpoint);
+    this.#options = options;
+  }
+
+  /** Sends an operation, and returns its JSON response. */
+  async send<Name extends OperationName>(
+    op: Name,
+    fields: RequestOf<Name>,
+  ): Promise<{ readonly body: ResponseOf<Name>; readonly headers: Headers }> {
+    const call = callOf(op, fields);
+    const response = await this.#fetch(call);
+    const body = await bodyOf(response, call);
+    return call.check(body) ? { body, headers: response.headers } : noResponse();
+  }
+
+  /** Reads the stored bytes of a key. The node does not send those of `known` again. */
+  async getBytes(fields: RequestOf<"get">, known?: StoredBytes | null): Promise<StoredBytes> {
+    const operation = { op: "get", fields } as const;
+    const response = await this.#fetch(operation, {
+      accept: "application/octet-stream",
+      "if-none-match": `"${known?.modRevision ?? 0}"`,
+    });
+    if (known && response.status === 304) return known;
+    await bodyOf(response, operation);
+    const header = (name: string) => response.headers.get(`raftkv-${name}`);
+    return {
+      bytes: new Uint8Array(await response.arrayBuffer().catch(noResponse)),
+      encoding: header("encoding") as StoredBytes["encoding"],
+      modRevision: Number(header("mod-revision")),
+      version: Number(header("version")),
+      lease: header("lease"),
+    };
+  }
+
+  #fetch(
+    operation: OperationRequest,
+    headers: Readonly<Record<string, string>> = {},
+  ): Promise<Response> {
+    const { token, timeoutMs } = this.#options;
+    const { target, ...init } = httpRequestOf(operation, { isKeyInQuery: true });
+    const send = isChange(operation) ? fetchOnce ?? fetchAny : fetchAny;
+    return send(this.#endpoint + target, {
+      ...init,
+      headers: { ...init.headers, ...headers, ...token && { authorization: `Bearer ${token}` } },
+      signal: AbortSignal.timeout(timeoutMs),
+    }).catch(noResponse);
+  }
+}
+
+/** Returns the content of a response, or throws its failure. */
+async function bodyOf(response: Response, operation: OperationRequest): Promise<unknown> {
+  const result = await resultOf(response, operation.op).catch(noResponse);
+  if (result.kind === "success") return result.body;
+  const { failure } = result;
+  // A proxy may respond in the node's place.
+  if (failure.kind !== "responded") noResponse();
+  const hasIdempotencyKey = operation.fields["idempotencyKey"] !== undefined;
+  const mayBeResent = fetchOnce === null && isChange(operation);
+  const outcome = outcomeOf(mayBeResent ? afterResending(failure, { hasIdempotencyKey }) : failure);
+  throw new KvError(failure.message, { ...failure, outcome });
+}
+
+function isChange({ op }: OperationRequest): boolean {
+  return specOf(op).method !== "GET";
+}
+
+const NO_RESPONSE = {
+  code: "timeout",
+  message: "The node does not respond.",
+  retryable: true,
+  outcome: "unknown",
+} as const;
+
+function noResponse(): never {
+  throw new KvError(NO_RESPONSE.message, NO_RESPONSE);
+}

@@ -1,0 +1,53 @@
+// Keeps `not_applied` certain although a `fetch` may send a request twice. When a reused connection
+// breaks, Deno and browsers send the request again, and report only the fate of the second copy.
+//
+// `sending_once.ts` avoids that where it can. Elsewhere a failure says nothing about the first copy, unless
+// both copies must have the same fate.
+
+import type { FailureCode } from "@raftkv/core/api";
+import type { AttemptFailure } from "../request/retry.ts";
+
+/** The refusals that follow from the request alone. */
+const BY_REQUEST: ReadonlySet<FailureCode> = new Set([
+  "invalid_json",
+  "invalid_body",
+  "invalid_key",
+  "invalid_argument",
+  "invalid_session",
+  "too_many_operations",
+  "duplicate_key",
+  "tls_required",
+  "forbidden_origin",
+  "route_not_found",
+  "method_not_allowed",
+  "body_too_large",
+  "value_too_large",
+  "unsupported_encoding",
+  "headers_too_large",
+]);
+
+/** The refusals that the store gives after it has looked up the idempotency key, and then gives every copy. */
+const BY_STORE: ReadonlySet<FailureCode> = new Set([
+  "precondition_failed",
+  "future_revision",
+  "compacted",
+  "not_an_integer",
+  "out_of_range",
+  "range_too_large",
+  "key_not_found",
+  "lease_not_found",
+  "lease_exists",
+  "lease_full",
+]);
+
+/** Returns the failure of a change that `fetch` may have sent twice. */
+export function afterResending(
+  failure: AttemptFailure,
+  { hasIdempotencyKey }: { readonly hasIdempotencyKey: boolean },
+): AttemptFailure {
+  if (failure.kind === "lost") return failure;
+  if (failure.kind === "refused") return { kind: "lost", message: failure.message };
+  const isShared = failure.kind === "responded" &&
+    (BY_REQUEST.has(failure.code) || (hasIdempotencyKey && BY_STORE.has(failure.code)));
+  return isShared ? failure : { ...failure, mayBeSecondCopy: true };
+}

@@ -1,0 +1,228 @@
+// A WebSocket to one node for requests and watches (docs/websocket.md).
+
+import { OPERATIONS } from "@raftkv/core/api";
+import { endOfString } from "@raftkv/core/api/json-scanner";
+import { parseJson } from "../wire/response_checks.ts";
+import type { ResponseSource } from "../wire/response_source.ts";
+import { messageText } from "../wire/raw_json.ts";
+import type { Timers } from "../time/timers.ts";
+
+/** The part of `WebSocket` that the client uses. */
+export interface SocketLike {
+  /** Sends a text. */
+  send(text: string): void;
+  /** Starts to close the connection. */
+  close(code?: number): void;
+  /** Listens to changes of the connection. */
+  addEventListener(type: "open" | "close" | "error", listener: () => void): void;
+  /** Listens to messages. */
+  addEventListener(type: "message", listener: (event: { readonly data: unknown }) => void): void;
+}
+
+/** Opens a WebSocket, as `new WebSocket` does. */
+export type OpenSocket = (url: string, protocol: string) => SocketLike;
+
+/** A message from the node. */
+export type SocketMessage = Readonly<Record<string, unknown>>;
+
+/** Called with each message of a request or watch, and with null when the connection has ended. */
+export type Listener = (message: SocketMessage | null) => void;
+
+const PROTOCOL = "raftkv.v1";
+/** The greatest number of messages in a frame. */
+const FRAME_MESSAGES_MAX = 1_000;
+/**
+ * The greatest length of a frame in characters of up to three bytes. A node closes the connection
+ * at more than 1,572,864 bytes.
+ */
+const FRAME_LENGTH_MAX = 520_000;
+
+/** The options of a {@linkcode Socket}. */
+export interface SocketContext {
+  readonly open: OpenSocket;
+  readonly timers: Timers;
+  /** Called when a node announces a new leader, new members or the id of its store. */
+  readonly onAnnounced: (endpoint: string, from: ResponseSource) => void;
+}
+
+/** A connection to a node. */
+export class Socket {
+  /** Resolves to whether the connection was established and the node sent its `hello`. */
+  readonly opened: Promise<boolean>;
+  /** Resolves when the connection is closed. */
+  readonly closed: Promise<void>;
+  readonly #timers: Timers;
+  readonly #socket: SocketLike;
+  readonly #listeners = new Map<number, Listener>();
+  readonly #watches = new Map<number, Listener>();
+  #outgoing: string[] = [];
+  #ids = 0;
+  #isEnded = false;
+  #heardMs: number;
+  #from: ResponseSource = { nodeId: null, leaderId: null };
+
+  /** Connects to the node at a base URL. */
+  constructor(endpoint: string, { open, timers, onAnnounced }: SocketContext) {
+    this.#timers = timers;
+    this.#heardMs = timers.nowMs();
+    const socket = open(endpoint.replace(/^http/, "ws") + OPERATIONS.webSocket.path, PROTOCOL);
+    this.#socket = socket;
+    let resolveOpened: (isOpen: boolean) => void = () => {};
+    let resolveClosed: () => void = () => {};
+    this.opened = new Promise((resolve) => resolveOpened = resolve);
+    this.closed = new Promise((resolve) => resolveClosed = resolve);
+    socket.addEventListener("message", ({ data }) => {
+      this.#heardMs = timers.nowMs();
+      for (const message of messagesIn(data)) {
+        if (message["type"] === "hello") resolveOpened(true);
+        this.#onMessage(message);
+        if (message["type"] === "leader") onAnnounced(endpoint, this.#from);
+      }
+    });
+    // The close event follows every error.
+    socket.addEventListener("error", () => {});
+    socket.addEventListener("close", () => {
+      this.#end();
+      resolveOpened(false);
+      resolveClosed();
+    });
+  }
+
+  /** Whether the connection has ended. */
+  get isEnded(): boolean {
+    return this.#isEnded;
+  }
+
+  /** Whether no request and no watch is pending. */
+  get isIdle(): boolean {
+    return this.#listeners.size === 0 && this.#watches.size === 0;
+  }
+
+  /** The node at the other end, its cluster and its leader. */
+  get from(): ResponseSource {
+    return this.#from;
+  }
+
+  /** The time of the last message, by the timers' clock. */
+  get heardMs(): number {
+    return this.#heardMs;
+  }
+
+  /**
+   * Sends a request; `listener` is called with the response, or null.
+   *
+   * @returns Its id, for {@linkcode Socket.forget}; null if it is too large or too deep for a frame,
+   *   and was not sent.
+   */
+  request(fields: Readonly<Record<string, unknown>>, listener: Listener): number | null {
+    const id = this.#ids + 1;
+    const text = messageText({ id, ...fields });
+    if (text.length > FRAME_LENGTH_MAX || isTooDeep(text)) return null;
+    this.#ids = id;
+    if (this.#isEnded) {
+      listener(null);
+      return id;
+    }
+    this.#listeners.set(id, listener);
+    this.#outgoing.push(text);
+    // Requests of the same turn of the event loop share a frame.
+    if (this.#outgoing.length === 1) queueMicrotask(() => this.#flush());
+    return id;
+  }
+
+  /** Calls `listener` with the messages of a watch from now on. */
+  follow(watch: number, listener: Listener): void {
+    this.#watches.set(watch, listener);
+  }
+
+  /** Ignores all further messages of a request or watch. */
+  forget(id: number): void {
+    this.#listeners.delete(id);
+    this.#watches.delete(id);
+  }
+
+  close(): void {
+    this.#end();
+    this.#socket.close(1000);
+  }
+
+  #onMessage(message: SocketMessage): void {
+    const { type, id, watch, membersIndex } = message;
+    if (typeof watch === "number") this.#watches.get(watch)?.(message);
+    else if (typeof id === "number") {
+      const listener = this.#listeners.get(id);
+      this.#listeners.delete(id);
+      listener?.(message);
+    } else if (type === "hello" || type === "leader") {
+      this.#from = {
+        nodeId: textIn(message, "nodeId") ?? this.#from.nodeId,
+        clusterId: textIn(message, "clusterId") ?? this.#from.clusterId ?? null,
+        storeId: textIn(message, "storeId"),
+        membersIndex: typeof membersIndex === "number" ? membersIndex : null,
+        leaderId: textIn(message, "leaderId"),
+      };
+    }
+  }
+
+  #flush(): void {
+    if (this.#isEnded) return;
+    const outgoing = this.#outgoing;
+    this.#outgoing = [];
+    for (const messages of framesOf(outgoing)) {
+      const [first = ""] = messages;
+      this.#socket.send(messages.length === 1 ? first : `[${messages.join(",")}]`);
+    }
+  }
+
+  #end(): void {
+    if (this.#isEnded) return;
+    this.#isEnded = true;
+    const listeners = [...this.#listeners.values(), ...this.#watches.values()];
+    this.#listeners.clear();
+    this.#watches.clear();
+    for (const listener of listeners) listener(null);
+  }
+}
+
+/** The deepest nesting of a message. A node reads 200 levels, and a frame of several adds one. */
+const MESSAGE_DEPTH_MAX = 199;
+
+/** Whether a node would refuse the whole frame of a message, and so answer none of its requests. */
+function isTooDeep(text: string): boolean {
+  if (text.length <= 2 * MESSAGE_DEPTH_MAX) return false;
+  for (let at = 0, depth = 0; at < text.length; at++) {
+    const character = text[at];
+    if (character === '"') at = endOfString(text, at) - 1;
+    else if (character === "]" || character === "}") depth--;
+    else if ((character === "[" || character === "{") && ++depth > MESSAGE_DEPTH_MAX) return true;
+  }
+  return false;
+}
+
+/** Divides messages into frames. */
+function framesOf(messages: readonly string[]): readonly string[][] {
+  const frames: string[][] = [];
+  let left = 0;
+  for (const message of messages) {
+    const frame = frames.at(-1);
+    left -= message.length + 1;
+    if (frame !== undefined && left >= 0 && frame.length < FRAME_MESSAGES_MAX) frame.push(message);
+    else {
+      frames.push([message]);
+      left = FRAME_LENGTH_MAX - message.length;
+    }
+  }
+  return frames;
+}
+
+function messagesIn(data: unknown): readonly SocketMessage[] {
+  if (typeof data !== "string") return [];
+  const parsed = parseJson(data);
+  const all: readonly unknown[] = Array.isArray(parsed) ? parsed : [parsed];
+  return all.filter((each): each is SocketMessage => typeof each === "object" && each !== null);
+}
+
+function textIn(message: SocketMessage, name: string): string | null {
+  const value = message[name];
+  return typeof value === "string" ? value : null;
+}

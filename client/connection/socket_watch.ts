@@ -1,0 +1,116 @@
+// Watches over a WebSocket.
+
+import { isFailure, isWatchMessage } from "../wire/response_checks.ts";
+import { unrecognized } from "./attempt.ts";
+import { LimitError } from "../time/request_scope.ts";
+import type { Socket, SocketMessage } from "./socket.ts";
+import type { SocketPool } from "./socket_pool.ts";
+import type { WatchMessage } from "../watch/watch_event.ts";
+import { type OpenWatch, WatchBroken, type WatchFields } from "./watch_stream.ts";
+
+/**
+ * The greatest number of messages for a slow consumer; with more, the watch is opened again later.
+ */
+const WAITING_MAX = 1_024;
+
+/** Opens watches over the sockets of a pool, or with `fallback` if there is no socket. */
+export function socketWatch(pool: SocketPool, fallback: OpenWatch): OpenWatch {
+  return async function* (endpoint, fields, signal) {
+    const socket = await pool.socketOf(endpoint, signal);
+    if (socket === null) yield* fallback(endpoint, fields, signal);
+    else yield* new SocketWatch(socket, fields, signal).messages();
+  };
+}
+
+class SocketWatch {
+  readonly #socket: Socket;
+  readonly #waiting: (SocketMessage | null)[] = [];
+  #wake: () => void = () => {};
+  readonly #watch: number | null;
+  #isFull = false;
+
+  constructor(socket: Socket, fields: WatchFields, signal: AbortSignal) {
+    this.#socket = socket;
+    const { prevKv, ...others } = fields;
+    const asked = { op: "watch", ...others, ...prevKv === undefined ? {} : { prevKv: true } };
+    // The response and the events have the same id.
+    this.#watch = socket.request(asked, (message) => this.#push(message));
+    if (this.#watch === null) this.#push(null);
+    else socket.follow(this.#watch, (message) => this.#push(message));
+    if (signal.aborted) this.#push(null);
+    const { heardMs } = socket;
+    signal.addEventListener("abort", () => {
+      this.#push(null);
+      // Further watches would only pile up in a connection on which nothing has arrived.
+      if (signal.reason instanceof LimitError && socket.heardMs === heardMs) socket.close();
+    }, { once: true });
+  }
+
+  async *messages(): AsyncGenerator<WatchMessage, void, undefined> {
+    try {
+      const first = await this.#next();
+      if (first === null) throw broken();
+      yield { type: "opened", from: this.#socket.from, isAnnounced: true };
+      const begun = startOf(first);
+      yield begun;
+      if (begun.type === "compacted") return;
+      for (;;) {
+        if (this.#isFull && this.#waiting.length === 0) return;
+        const message = await this.#next();
+        if (message === null) throw broken();
+        // The token has lost its right.
+        if (isFailure(message.error)) {
+          throw new WatchBroken({ ...message.error, kind: "responded" });
+        }
+        if (!isWatchMessage(message)) throw new WatchBroken(unrecognized(200));
+        const { leaderId } = this.#socket.from;
+        yield message.type === "bookmark" ? { ...message, leaderId } : message;
+      }
+    } finally {
+      this.#cancel();
+    }
+  }
+
+  #push(message: SocketMessage | null): void {
+    if (this.#isFull) return;
+    this.#waiting.push(message);
+    if (this.#waiting.length > WAITING_MAX) {
+      this.#isFull = true;
+      this.#cancel();
+    }
+    this.#wake();
+  }
+
+  async #next(): Promise<SocketMessage | null> {
+    if (this.#waiting.length === 0) await new Promise<void>((resolve) => this.#wake = resolve);
+    return this.#waiting.shift() ?? null;
+  }
+
+  #cancel(): void {
+    if (this.#watch === null) return;
+    this.#socket.forget(this.#watch);
+    if (!this.#socket.isEnded) {
+      this.#socket.request({ op: "cancel", watch: this.#watch }, () => {});
+    }
+  }
+}
+
+/** Returns the first message of a watch: the revision before its start, as a bookmark. */
+function startOf({ result, error }: SocketMessage): WatchMessage {
+  if (isFailure(error)) {
+    const { compactRevision } = error;
+    if (error.code === "compacted" && compactRevision !== undefined) {
+      return { type: "compacted", compactRevision };
+    }
+    throw new WatchBroken({ ...error, kind: "responded" });
+  }
+  const revision = typeof result === "object" && result !== null && "revision" in result
+    ? result.revision
+    : undefined;
+  if (typeof revision !== "number") throw new WatchBroken(unrecognized(200));
+  return { type: "bookmark", revision: revision - 1 };
+}
+
+function broken(): WatchBroken {
+  return new WatchBroken({ kind: "lost", message: "The connection broke" });
+}

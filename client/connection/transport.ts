@@ -1,0 +1,157 @@
+// The `fetch` and the WebSockets of a client, with its token and certificates.
+
+import type { ConnectOptions, TlsOptions } from "../options.ts";
+import type { OpenSocket } from "./socket.ts";
+import type { Fetch, Fetches } from "./attempt.ts";
+import { lookupGate } from "./lookup_gate.ts";
+import { nodeTransport } from "./node_transport.ts";
+import { ProxyBypass } from "./proxy_bypass.ts";
+import { sendingOnce } from "./sending_once.ts";
+
+/** The ways of a client to its nodes. */
+export interface Transport extends Fetches {
+  /** False for HTTP only. */
+  readonly webSocket: OpenSocket | false;
+  /** Whether the program may connect to a URL without a prompt of its runtime. */
+  readonly mayReach: (url: string) => boolean;
+  /** Closes the connections that it keeps. */
+  readonly close: () => void;
+}
+
+type RuntimeTransport = Omit<Transport, "fetchOnce" | "mayReach">;
+
+/**
+ * Returns the transport for a client's options.
+ *
+ * @throws {TypeError} if the token or the certificates cannot be used
+ */
+export function transportOf(options: ConnectOptions): Transport {
+  const token = options.token?.trim();
+  if (token !== undefined && !/^[!-~]+$/.test(token)) {
+    throw new TypeError(
+      "Cannot use the token: It is empty, or contains spaces or non-ASCII characters",
+    );
+  }
+  if (options.tls !== undefined && (options.fetch ?? options.fetchOnce) !== undefined) {
+    throw new TypeError("Cannot use tls: A custom fetch must configure its own certificates");
+  }
+  const isCustom = options.fetch !== undefined;
+  const base = {
+    ...options.tls === undefined
+      ? defaultTransport(isCustom ? [] : options.endpoints)
+      : tlsTransport(options.tls),
+    mayReach: (url: string) => isCustom || isPermitted(url),
+  };
+  const { fetch = lookupGate.guard(base.fetch) } = options;
+  // A custom `fetch` must receive all requests.
+  const { webSocket = !isCustom && base.webSocket } = options;
+  const fetchOnce = options.fetchOnce ?? (isCustom ? null : sendingOnce(fetch));
+  if (token === undefined) return { ...base, fetch, fetchOnce, webSocket };
+  const authorized = (fetch: Fetch): Fetch => (url, init) =>
+    fetch(url, { ...init, headers: { ...init.headers, authorization: `Bearer ${token}` } });
+  return {
+    ...base,
+    fetch: authorized(fetch),
+    fetchOnce: fetchOnce && authorized(fetchOnce),
+    webSocket: webSocket && ((url, protocol) => {
+      const socket = webSocket(url, protocol);
+      // Browsers cannot set a header. No request has the id 0, and each will tell of a wrong token.
+      socket.addEventListener(
+        "open",
+        () => socket.send(JSON.stringify({ id: 0, op: "authenticate", token })),
+      );
+      return socket;
+    }),
+  };
+}
+
+/**
+ * The options of Deno's HTTP client. A node prefers HTTP/2 over TLS. But Deno keeps a silent HTTP/2
+ * connection after a timeout, and on one connection a few unread watches block all others.
+ */
+const HTTP1_ONLY = { http2: false };
+
+/** Whether Deno has granted access to the host of a URL. Other runtimes ask for none. */
+function isPermitted(url: string): boolean {
+  const { Deno: deno } = globalThis as Runtime;
+  if (deno === undefined) return true;
+  try {
+    const { hostname, port, protocol } = new URL(url);
+    const host = `${hostname}:${port || (protocol === "https:" ? 443 : 80)}`;
+    return deno.permissions.querySync({ name: "net", host }).state === "granted";
+  } catch {
+    // Some hosts of Deno have no permissions.
+    return true;
+  }
+}
+
+function defaultTransport(endpoints: readonly string[]): RuntimeTransport {
+  const { Deno: deno } = globalThis as Runtime;
+  let client: { close(): void } | undefined;
+  const bypass = new ProxyBypass();
+  const openSocket: OpenSocket = (url, protocol) => {
+    const direct = bypass.clientFor(url);
+    if (direct === null) return new WebSocket(url, protocol);
+    return new WebSocket(url, { protocols: [protocol], client: direct } as never);
+  };
+  const clientFor = (url: string) =>
+    // Some hosts of Deno lack `createHttpClient`.
+    url.startsWith("https:") && deno?.createHttpClient !== undefined
+      ? client ??= denoClientOf(deno, HTTP1_ONLY)
+      : bypass.clientFor(url);
+  // Deno's sanitizer would blame the first test that uses a shared client for these resources.
+  for (const url of endpoints.filter(isPermitted)) clientFor(url);
+  return {
+    fetch: (url, init) => {
+      const client = clientFor(url);
+      return globalThis.fetch(url, client === null ? init : { ...init, client } as RequestInit);
+    },
+    // Node 20 has no WebSocket. In workerd, one belongs to the request that has opened it.
+    webSocket: typeof WebSocket !== "undefined" &&
+      globalThis.navigator?.userAgent !== "Cloudflare-Workers" && openSocket,
+    close: () => {
+      client?.close();
+      bypass.close();
+    },
+  };
+}
+
+/** The parts of Deno and Node that take certificates, and grant access to hosts. */
+export interface Runtime {
+  readonly Deno?: {
+    createHttpClient(options: object): { close(): void };
+    readonly permissions: { querySync(query: object): { readonly state: string } };
+  };
+  readonly process?: { getBuiltinModule?(name: string): unknown };
+}
+
+/** Creates an HTTP client of Deno. */
+export function denoClientOf(
+  deno: NonNullable<Runtime["Deno"]>,
+  { ca, ...own }: TlsOptions & { readonly http1?: boolean; readonly http2?: boolean },
+): { close(): void } {
+  return deno.createHttpClient({ ...own, caCerts: ca === undefined ? [] : [ca] });
+}
+
+function tlsTransport(tls: TlsOptions): RuntimeTransport {
+  for (const [name, text] of Object.entries(tls)) {
+    if (text === undefined || `${text}`.includes("-----BEGIN ")) continue;
+    throw new TypeError(`Cannot use tls.${name}: Expected the contents of a PEM file`);
+  }
+  if ((tls.cert === undefined) !== (tls.key === undefined)) {
+    throw new TypeError("Cannot use tls: A client certificate needs both cert and key");
+  }
+  const { Deno: deno, process: node } = globalThis as Runtime;
+  if (deno === undefined) {
+    if (node?.getBuiltinModule !== undefined) return nodeTransport(node.getBuiltinModule, tls);
+    throw new TypeError(
+      "Cannot use tls: It needs Deno or Node 20.16; a browser has its own settings",
+    );
+  }
+  const client = denoClientOf(deno, { ...tls, ...HTTP1_ONLY });
+  return {
+    fetch: (url, init) => globalThis.fetch(url, { ...init, client } as RequestInit),
+    webSocket: (url, protocol) => new WebSocket(url, { protocols: [protocol], client } as never),
+    close: () => client.close(),
+  };
+}

@@ -1,0 +1,102 @@
+// Watches over HTTP: one line of JSON for each message.
+
+import { isFailureBody, isWatchMessage, parseJson } from "../wire/response_checks.ts";
+import { type Fetch, unrecognized } from "./attempt.ts";
+import { classifyNetworkError } from "./network_failure.ts";
+import { httpRequestOf } from "../wire/operation.ts";
+import { sourceOf } from "../wire/response_source.ts";
+import type { AttemptFailure } from "../request/retry.ts";
+import type { WatchMessage } from "../watch/watch_event.ts";
+
+/** The end of a watch by a failure. */
+export class WatchBroken extends Error {
+  override readonly name = "WatchBroken";
+  readonly failure: AttemptFailure;
+
+  constructor(failure: AttemptFailure) {
+    super(failure.message);
+    this.failure = failure;
+  }
+}
+
+/** The fields of a watch request. */
+export type WatchFields = Readonly<Record<string, string>>;
+
+/**
+ * Opens a watch at an endpoint and yields its messages until the node stops. Throws {@linkcode
+ * WatchBroken} if the connection breaks, unless the signal was aborted.
+ */
+export type OpenWatch = (
+  endpoint: string,
+  fields: WatchFields,
+  signal: AbortSignal,
+) => AsyncGenerator<WatchMessage, void, undefined>;
+
+/** Opens watches over HTTP. */
+export function httpWatch(fetch: Fetch): OpenWatch {
+  return async function* (endpoint, fields, signal) {
+    try {
+      const url = endpoint + httpRequestOf({ op: "watch", fields }).target;
+      const headers = { accept: "application/x-ndjson" };
+      const response = await fetch(url, { headers, signal });
+      const from = sourceOf(response.headers);
+      const opened = { type: "opened", from, isAnnounced: false } as const;
+      if (!response.ok || response.body === null) {
+        const refusal = await broken(response);
+        // The refusal of another store must not end the watch.
+        if (from.clusterId !== null) yield opened;
+        throw refusal;
+      }
+      yield opened;
+      for await (const line of linesOf(response.body, signal)) {
+        yield messageOf(line, response.status);
+      }
+    } catch (error) {
+      if (signal.aborted || error instanceof WatchBroken) throw error;
+      throw new WatchBroken(classifyNetworkError(error));
+    }
+  };
+}
+
+async function broken(response: Response): Promise<WatchBroken> {
+  const body = parseJson(await response.text());
+  const isResponse = isFailureBody(body);
+  return new WatchBroken(
+    isResponse ? { ...body.error, kind: "responded" } : unrecognized(response.status),
+  );
+}
+
+function messageOf(line: string, status: number): WatchMessage {
+  const message = parseJson(line);
+  if (isWatchMessage(message)) return message;
+  // The token has lost its right.
+  if (isFailureBody(message)) throw new WatchBroken({ ...message.error, kind: "responded" });
+  throw new WatchBroken(unrecognized(status));
+}
+
+async function* linesOf(
+  body: ReadableStream<Uint8Array>,
+  signal: AbortSignal,
+): AsyncGenerator<string> {
+  const reader = body.getReader();
+  // The signal does not end the response of every `fetch`, for example that of an embedded node.
+  const stop = () => void reader.cancel().catch(() => {});
+  signal.addEventListener("abort", stop, { once: true });
+  const decoder = new TextDecoder();
+  let rest = "";
+  try {
+    for (;;) {
+      const { done, value } = await reader.read();
+      if (done) return;
+      // Only the new text is searched, since the line of one revision may have megabytes.
+      const lines = decoder.decode(value, { stream: true }).split("\n");
+      lines[0] = rest + lines[0];
+      rest = lines.pop() ?? "";
+      yield* lines.filter((line) => line !== "");
+    }
+  } finally {
+    signal.removeEventListener("abort", stop);
+    // Closes the connection if the caller stops reading.
+    await reader.cancel().catch(() => {});
+  }
+}

@@ -1,0 +1,82 @@
+// Ends the attempts that wait for a silent leader once the cluster has elected another one. A dead
+// host closes no connection, so they would otherwise wait until their time limit.
+
+import type { Discovery } from "./discovery.ts";
+import type { EndpointPicker } from "./endpoint_picker.ts";
+import type { RequestScope } from "../time/request_scope.ts";
+import type { Timers } from "../time/timers.ts";
+
+/** The silence after which the other nodes are asked. They elect nobody sooner. */
+const SILENCE_MS_MIN = 550;
+/** The growth of the silence from one question to the next. */
+const SILENCE_GROWTH = 1.25;
+
+/** The options of a {@linkcode LeaderMonitor}. */
+export interface LeaderMonitorContext {
+  readonly timers: Timers;
+  readonly endpoints: EndpointPicker;
+  readonly discovery: Discovery;
+}
+
+/** The attempts that wait for one leader. */
+interface Waiting {
+  readonly endpoint: string;
+  readonly leaderId: string;
+  readonly scopes: Set<RequestScope>;
+  /** The time of its last response, or of the first attempt. */
+  heardMs: number;
+  cancel?: () => void;
+}
+
+/** Watches the attempts that go to a leader. */
+export class LeaderMonitor {
+  readonly #context: LeaderMonitorContext;
+  readonly #waiting = new Map<string, Waiting>();
+
+  constructor(context: LeaderMonitorContext) {
+    this.#context = context;
+  }
+
+  /** Records the start of an attempt that may be repeated. */
+  onSent(endpoint: string, scope: RequestScope): void {
+    const { timers, endpoints: { leaderId, leaderUrl } } = this.#context;
+    if (leaderId === null || endpoint !== leaderUrl) return;
+    let waiting = this.#waiting.get(endpoint);
+    if (waiting === undefined) {
+      waiting = { endpoint, leaderId, scopes: new Set(), heardMs: timers.nowMs() };
+      this.#waiting.set(endpoint, waiting);
+      this.#check(waiting);
+    }
+    waiting.scopes.add(scope);
+  }
+
+  /** Records the end of an attempt. */
+  onEnded(endpoint: string, scope: RequestScope, { hasResponse }: { hasResponse: boolean }): void {
+    const waiting = this.#waiting.get(endpoint);
+    if (waiting === undefined) return;
+    if (hasResponse) waiting.heardMs = this.#context.timers.nowMs();
+    waiting.scopes.delete(scope);
+    if (waiting.scopes.size > 0) return;
+    waiting.cancel?.();
+    this.#waiting.delete(endpoint);
+  }
+
+  #check(waiting: Waiting): void {
+    const { timers } = this.#context;
+    const silenceMs = timers.nowMs() - waiting.heardMs;
+    const isSilent = silenceMs >= SILENCE_MS_MIN;
+    const nextMs = isSilent ? silenceMs * SILENCE_GROWTH : SILENCE_MS_MIN;
+    waiting.cancel = timers.after(nextMs - silenceMs, () => this.#check(waiting));
+    if (isSilent) this.#askOthers(waiting);
+  }
+
+  #askOthers({ endpoint, leaderId, scopes }: Waiting): void {
+    const { endpoints, discovery } = this.#context;
+    for (const other of endpoints.responsiveUrls.filter((url) => url !== endpoint)) {
+      void discovery.check(other).then(() => {
+        const isReplaced = endpoints.leaderId !== null && endpoints.leaderId !== leaderId;
+        if (isReplaced) scopes.forEach((scope) => scope.endLimit());
+      });
+    }
+  }
+}

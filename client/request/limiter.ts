@@ -1,0 +1,123 @@
+// Runs a limited number of calls at a time, in the order of their arrival.
+
+import { KvError, withCause } from "../kv_error.ts";
+import { onAbort } from "../time/request_scope.ts";
+import type { Timers } from "../time/timers.ts";
+
+/** The options of a {@linkcode Limiter}. */
+export interface LimiterOptions {
+  readonly timers: Timers;
+  /** The number of calls that run at a time. */
+  readonly places: number;
+  /** The time after which a call that still runs gives its place to the next; never if not given. */
+  readonly holdMsMax?: number;
+  /** Returns the reason why the running calls do not end, if it is known. */
+  readonly obstacle?: () => Error | undefined;
+}
+
+/** The end of a call's wait. */
+export interface WaitOptions {
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+interface Waiter {
+  /** Gives it a place. */
+  readonly admit: () => void;
+  previous: Waiter | undefined;
+  next?: Waiter | undefined;
+}
+
+/**
+ * A call's time counts from its arrival, or from the last success of a call before it. A burst of
+ * any size therefore succeeds, and in an outage all calls fail within their time.
+ */
+export class Limiter {
+  readonly #options: LimiterOptions;
+  #running = 0;
+  #successMs = -Infinity;
+  #first: Waiter | undefined;
+  #last: Waiter | undefined;
+
+  constructor(options: LimiterOptions) {
+    this.#options = options;
+  }
+
+  /** Whether no call runs or waits. */
+  get isIdle(): boolean {
+    return this.#running === 0;
+  }
+
+  /**
+   * Runs work in its turn, with the time that it has left.
+   *
+   * @throws {KvError} `timeout` if its time ends first
+   * @throws The signal's reason
+   */
+  async run<T>(wait: WaitOptions, work: (timeoutMs: number) => Promise<T>): Promise<T> {
+    const { timers, places, holdMsMax = Infinity } = this.#options;
+    let { timeoutMs } = wait;
+    if (this.#running < places) this.#running++;
+    else timeoutMs = await this.#turn(wait);
+    let hasPlace = true;
+    const leave = () => {
+      if (hasPlace) this.#passOn();
+      hasPlace = false;
+    };
+    const cancel = timers.after(holdMsMax, leave);
+    try {
+      const result = await work(timeoutMs);
+      this.#successMs = timers.nowMs();
+      return result;
+    } finally {
+      cancel();
+      leave();
+    }
+  }
+
+  #turn({ timeoutMs, signal }: WaitOptions): Promise<number> {
+    signal?.throwIfAborted();
+    const { timers } = this.#options;
+    const arrivalMs = timers.nowMs();
+    const leftMs = () => Math.max(arrivalMs, this.#successMs) + timeoutMs - timers.nowMs();
+    return new Promise((resolve, reject) => {
+      const end = (settle: () => void) => {
+        this.#unlink(waiter);
+        cancel();
+        unlisten?.();
+        settle();
+      };
+      const check = () => {
+        if (leftMs() > 0) cancel = timers.after(leftMs(), check);
+        else end(() => reject(stillWaiting(timeoutMs, this.#options.obstacle?.())));
+      };
+      const admit = () => end(() => resolve(Math.ceil(leftMs())));
+      const waiter: Waiter = { admit, previous: this.#last };
+      const unlisten = signal && onAbort(signal, () => end(() => reject(signal.reason)));
+      let cancel = timers.after(timeoutMs, check);
+      if (this.#first === undefined) this.#first = waiter;
+      else this.#last!.next = waiter;
+      this.#last = waiter;
+    });
+  }
+
+  #passOn(): void {
+    if (this.#first === undefined) this.#running--;
+    else this.#first.admit();
+  }
+
+  #unlink({ previous, next }: Waiter): void {
+    if (previous === undefined) this.#first = next;
+    else previous.next = next;
+    if (next === undefined) this.#last = previous;
+    else next.previous = previous;
+  }
+}
+
+function stillWaiting(timeoutMs: number, obstacle: Error | undefined): KvError {
+  const error = new KvError(
+    `Gave up after ${timeoutMs} ms: Earlier requests are still waiting for responses`,
+    { code: "timeout", retryable: true, outcome: "not_applied" },
+  );
+  return withCause(error, obstacle);
+}

@@ -1,0 +1,164 @@
+// The session of this client's writes. Each write has a sequence number, and the server answers a
+// repeated number with the first result instead of applying the write again.
+
+import type { RequestScope } from "../time/request_scope.ts";
+
+/**
+ * The number of sequence numbers that may be in use, from the oldest one without a response. The
+ * server keeps this many responses, so an older write could not be retried.
+ */
+export const SESSION_WINDOW: number = 64;
+/**
+ * The total length of concurrent writes in characters; a longer one is sent alone. More would delay
+ * the leader's heartbeats on the connections between the nodes.
+ */
+export const SESSION_LENGTH_MAX: number = 4_000_000;
+
+/** The sequence number of a write; released when its fate is known or the caller has aborted it. */
+export interface SessionSequence {
+  /** The session it belongs to. */
+  readonly session: string;
+  /** The value of the `Idempotency-Key` header. */
+  readonly idempotencyKey: string;
+  /** Frees the sequence number's place for another write. */
+  release(): void;
+}
+
+interface OpenSession {
+  readonly id: string;
+  nextSequence: number;
+  /** The numbers in ascending order. */
+  readonly pending: Set<number>;
+  /** The total length of their writes. */
+  length: number;
+}
+
+/** A waiting write: called with its sequence number, or with null if the session has expired. */
+interface Waiter {
+  readonly length: number;
+  readonly admit: (sequence: SessionSequence | null) => void;
+}
+
+/** Assigns the sequence numbers of one session, which the first write opens. */
+export class WriteSession {
+  #current: OpenSession | null = null;
+  #opening: Promise<void> | null = null;
+  readonly #waiters: Waiter[] = [];
+
+  /**
+   * Waits for a sequence number, and opens a session first if there is none. Concurrent writes
+   * share one opening; if it fails for the write that started it, the next one tries within its own
+   * time.
+   *
+   * @param open Asks the server for a session; its error is thrown to this caller.
+   * @param length The length of the write in characters.
+   * @returns Null if the caller's time is over.
+   * @throws The caller's reason if the caller aborts the request.
+   */
+  async take(
+    scope: RequestScope,
+    open: () => Promise<string>,
+    length = 0,
+  ): Promise<SessionSequence | null> {
+    while (scope.remainingMs > 0) {
+      const session = this.#current;
+      if (session === null) {
+        await this.#open(scope, open);
+      } else if (this.#waiters.length === 0 && hasRoom(session, length)) {
+        return this.#sequenceOf(session, length);
+      } else {
+        const sequence = await this.#waitInTurn(scope, length);
+        if (sequence !== null) return sequence;
+      }
+    }
+    return null;
+  }
+
+  /** Drops a session that the server no longer knows. Does nothing if there is a newer one. */
+  forget(session: string): void {
+    if (this.#current?.id !== session) return;
+    this.#current = null;
+    for (const { admit } of this.#waiters.splice(0)) admit(null);
+  }
+
+  /** Makes the next write open a new session. Pending writes stay in theirs. */
+  leave(): void {
+    if (this.#current !== null) this.forget(this.#current.id);
+  }
+
+  async #open(scope: RequestScope, open: () => Promise<string>): Promise<void> {
+    const underWay = this.#opening;
+    if (underWay !== null) {
+      await scope.waitFor(underWay, scope.remainingMs);
+      return;
+    }
+    const opening = this.#begin(open);
+    this.#opening = opening.catch(() => {});
+    try {
+      await opening;
+    } finally {
+      this.#opening = null;
+    }
+  }
+
+  async #begin(open: () => Promise<string>): Promise<void> {
+    const id = await open();
+    this.#current = { id, nextSequence: 1, pending: new Set(), length: 0 };
+  }
+
+  async #waitInTurn(scope: RequestScope, length: number): Promise<SessionSequence | null> {
+    const turn: { sequence: SessionSequence | null } = { sequence: null };
+    try {
+      await scope.limit(scope.remainingMs, (signal) =>
+        new Promise<void>((resolve) => {
+          const admit = (sequence: SessionSequence | null) => {
+            turn.sequence = sequence;
+            resolve();
+          };
+          const waiter = { length, admit };
+          this.#waiters.push(waiter);
+          signal.addEventListener("abort", () => {
+            const place = this.#waiters.indexOf(waiter);
+            if (place >= 0) this.#waiters.splice(place, 1);
+            resolve();
+            // Shorter writes after this one may fit now.
+            if (this.#current !== null) this.#admit(this.#current);
+          }, { once: true });
+        }));
+    } catch (error) {
+      // The number was assigned while the caller aborted: pass it on.
+      turn.sequence?.release();
+      throw error;
+    }
+    return turn.sequence;
+  }
+
+  #sequenceOf(session: OpenSession, length: number): SessionSequence {
+    const sequence = session.nextSequence;
+    session.nextSequence += 1;
+    session.pending.add(sequence);
+    session.length += length;
+    return {
+      session: session.id,
+      idempotencyKey: `${session.id}/${sequence}`,
+      release: () => {
+        if (session.pending.delete(sequence)) session.length -= length;
+        if (session === this.#current) this.#admit(session);
+      },
+    };
+  }
+
+  #admit(session: OpenSession): void {
+    for (let [first] = this.#waiters; first !== undefined; [first] = this.#waiters) {
+      if (!hasRoom(session, first.length)) return;
+      this.#waiters.shift();
+      first.admit(this.#sequenceOf(session, first.length));
+    }
+  }
+}
+
+function hasRoom(session: OpenSession, length: number): boolean {
+  const [oldest = session.nextSequence] = session.pending;
+  const fits = session.pending.size === 0 || session.length + length <= SESSION_LENGTH_MAX;
+  return fits && session.nextSequence - oldest < SESSION_WINDOW;
+}

@@ -1,0 +1,153 @@
+import { assert, assertEquals, assertThrows } from "@std/assert";
+import { EndpointPicker } from "../../../client/nodes/endpoint_picker.ts";
+
+const A = "http://a:1";
+const B = "http://b:1";
+const C = "http://c:1";
+const leaderFirst = { preference: "leader" } as const;
+const anyone = { preference: "any" } as const;
+
+Deno.test("clients with the same list start at different nodes", () => {
+  assertEquals(new EndpointPicker([A, B, C], 0).choose(leaderFirst), A);
+  assertEquals(new EndpointPicker([A, B, C], 0.5).choose(leaderFirst), B);
+  assertEquals(new EndpointPicker([A, B, C], 0.999).choose(leaderFirst), C);
+});
+
+Deno.test("a leader named by a node is preferred once its URL is known", () => {
+  const cache = new EndpointPicker([A, B, C], 0);
+  cache.onResponse(A, { nodeId: "n1", leaderId: "n2" });
+  assert(cache.lacksLeaderUrl);
+  assertEquals(cache.choose(leaderFirst), A);
+  cache.onResponse(B, { nodeId: "n2", leaderId: "n2" });
+  assertEquals(cache.lacksLeaderUrl, false);
+  assertEquals(cache.choose(leaderFirst), B);
+});
+
+Deno.test("reads that may be stale leave the leader alone", () => {
+  const cache = new EndpointPicker([A, B], 0);
+  cache.onResponse(B, { nodeId: "n2", leaderId: "n2" });
+  assertEquals(cache.choose(leaderFirst), B);
+  assertEquals(cache.choose(anyone), A);
+});
+
+Deno.test("an endpoint without an answer rests, longer each time in a row", () => {
+  const cache = new EndpointPicker([A, B], 0);
+  cache.onNoResponse(A, 0);
+  assertEquals(cache.choose(leaderFirst), B);
+  cache.onNoResponse(B, 0);
+  cache.onNoResponse(B, 0);
+  assertEquals(cache.choose(leaderFirst), A, "both rest: the one that wakes first");
+  assertEquals(cache.choose(leaderFirst), A, "the other rests twice as long");
+});
+
+Deno.test("a dead leader is forgotten until someone names it again and it has answered", () => {
+  const cache = new EndpointPicker([A, B], 0);
+  cache.onResponse(B, { nodeId: "n2", leaderId: "n2" });
+  cache.onNoResponse(B, 0);
+  assertEquals(cache.choose(leaderFirst), A);
+  cache.onResponse(A, { nodeId: "n1", leaderId: "n2" });
+  assertEquals(cache.choose(leaderFirst), A, "no request is to find out whether it is back");
+  assertEquals([cache.toTry(499), cache.toTry(500)], [[], [B]]);
+  cache.onResponse(B, { nodeId: "n2", leaderId: "n2" });
+  assertEquals(cache.choose(leaderFirst), B);
+});
+
+Deno.test("the endpoint that has just failed is tried again only if it is alone", () => {
+  const two = new EndpointPicker([A, B], 0);
+  two.onResponse(A, { nodeId: "n1", leaderId: "n1" });
+  assertEquals(two.choose({ ...leaderFirst, avoid: A }), B);
+  const one = new EndpointPicker([A], 0);
+  assertEquals(one.choose({ ...leaderFirst, avoid: A }), A);
+});
+
+Deno.test("a node that cannot serve hands over to the next one in turn", () => {
+  const cache = new EndpointPicker([A, B, C], 0);
+  cache.onResponse(A, { nodeId: "n1", leaderId: "n1" });
+  cache.onUnavailable(A, { nodeId: "n1", leaderId: null });
+  assertEquals(cache.choose(leaderFirst), B);
+  assertEquals(cache.choose(anyone), B);
+});
+
+Deno.test("members that the cluster tells of are added once, and given URLs are kept", () => {
+  const cache = new EndpointPicker(["http://localhost:1"], 0);
+  cache.onResponse("http://localhost:1", { nodeId: "n1", leaderId: null });
+  const members = [
+    { id: "n1", url: "http://10.0.0.1:1/" },
+    { id: "n2", url: "http://10.0.0.2:1/" },
+    { id: "n3", url: "not a url" },
+  ];
+  cache.learnMembers(members, "n2");
+  cache.learnMembers(members, "n2");
+  assertEquals(cache.urls, ["http://localhost:1", "http://10.0.0.2:1"]);
+  assertEquals(
+    cache.choose(leaderFirst),
+    "http://localhost:1",
+    "nobody knows if it can be reached",
+  );
+  assertEquals(cache.toTry(0), ["http://10.0.0.2:1"]);
+  cache.onResponse("http://10.0.0.2:1", { nodeId: "n2", leaderId: "n2" });
+  assertEquals(cache.choose(leaderFirst), "http://10.0.0.2:1");
+});
+
+Deno.test("nodes of an earlier release, which name no cluster, are used like others", () => {
+  const cache = new EndpointPicker([A], 0);
+  cache.onResponse(A, { nodeId: "n1", leaderId: "n2" });
+  cache.learnMembers([{ id: "n2", url: B }, { id: "n3", url: C }], "n2");
+  assert(cache.onResponse(B, { nodeId: "n2", leaderId: "n2", clusterId: "c1" }), "upgraded first");
+  assertEquals(cache.choose(leaderFirst), B);
+  cache.onResponse(A, { nodeId: "n1", leaderId: "n2", clusterId: "c1" });
+  assert(cache.onResponse(C, { nodeId: "n3", leaderId: "n2" }), "not upgraded yet");
+  assert(!cache.onResponse(C, { nodeId: "n3", leaderId: "n2", clusterId: "c2" }));
+  assertEquals([cache.split, cache.choose(leaderFirst)], [null, B]);
+});
+
+Deno.test("endpoints must be http or https URLs, and there must be one", () => {
+  assertThrows(() => new EndpointPicker([], 0), TypeError, "No endpoint");
+  assertThrows(() => new EndpointPicker(["localhost:8001"], 0), TypeError, "localhost:8001");
+  assertThrows(() => new EndpointPicker(["ftp://x"], 0), TypeError, "ftp://x");
+  assertEquals(new EndpointPicker(["http://a:1/base/"], 0).urls, ["http://a:1/base"]);
+});
+
+Deno.test("a member's new URL replaces its learned one, and stands in for a given one that fails", () => {
+  const cache = new EndpointPicker([A], 0);
+  cache.onResponse(A, { nodeId: "n1", leaderId: "n1" });
+  cache.learnMembers([{ id: "n1", url: A }, { id: "n2", url: B }], "n1");
+  cache.learnMembers([{ id: "n1", url: "http://d:1" }, { id: "n2", url: C }], "n1");
+  assertEquals(cache.urls, [A, C]);
+  cache.onNoResponse(A, 0);
+  assertEquals(cache.urls, [A, C, "http://d:1"]);
+});
+
+Deno.test("two stores are described with their quorums, and with the node to stop", () => {
+  const picker = new EndpointPicker([A, B], 0);
+  picker.onResponse(A, { nodeId: "n3", leaderId: null, clusterId: "lost" });
+  picker.onResponse(B, { nodeId: "n1", leaderId: "n1", clusterId: "recovered" });
+  const advice =
+    `Only the store at ${B} has a quorum. If that has replaced the other, stop the node at ${A}.`;
+  assert(picker.split?.includes(advice), `${picker.split}`);
+  picker.onResponse(B, { nodeId: "n1", leaderId: null, clusterId: "recovered" });
+  assert(picker.split?.includes("Neither has a quorum"));
+});
+
+Deno.test("an empty node that waits to join does not count as the store that its URL had", () => {
+  const picker = new EndpointPicker([A, B], 0);
+  const lost = { nodeId: "n2", leaderId: "n2", clusterId: "lost" };
+  const recovered = { nodeId: "n1", leaderId: "n1", clusterId: "recovered" };
+  for (const url of [A, B]) picker.onResponse(url, lost);
+  picker.onResponse(A, recovered);
+  assert(picker.maybeChangeStore([{ url: A, source: recovered, lacksQuorum: false }]));
+  picker.onResponse(B, { nodeId: null, leaderId: null });
+  assertEquals(picker.split, null);
+  picker.onResponse(B, lost);
+  assert(picker.split !== null);
+});
+
+Deno.test("a client follows a recovery to a given endpoint that only its member list has named", () => {
+  const picker = new EndpointPicker([A, B], 0);
+  const recovered = { nodeId: "n2", leaderId: "n2", clusterId: "recovered" };
+  picker.onResponse(A, { nodeId: "n1", leaderId: "n1", clusterId: "lost" });
+  picker.learnMembers([{ id: "n1", url: A }, { id: "n2", url: B }], "n1");
+  picker.onResponse(B, recovered);
+  assertEquals(picker.split, null);
+  assert(picker.maybeChangeStore([{ url: B, source: recovered, lacksQuorum: false }]));
+});

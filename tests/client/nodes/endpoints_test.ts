@@ -1,0 +1,194 @@
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { connect, type ConnectOptions, type Fetch, KvError } from "@raftkv/client";
+import { failure, FakeCluster } from "../fake_cluster.ts";
+import { VirtualTime } from "../virtual_time.ts";
+
+/** Returns a cluster with URLs of its own. */
+function clusterAt(host: string, { size = 1, clusterId = host } = {}): FakeCluster {
+  const cluster = new FakeCluster(size);
+  for (const node of cluster.nodes) node.url = `http://${host}-${node.id}.test`;
+  cluster.clusterId = clusterId;
+  return cluster;
+}
+
+/** Sends each request to the cluster that has the URL. */
+const network = (...clusters: readonly FakeCluster[]): Fetch => (url, init) =>
+  (clusters.find(({ urls }) => urls.some((each) => url.startsWith(`${each}/`))) ?? clusters[0]!)
+    .fetch(url, init);
+
+function connected(options: Pick<ConnectOptions, "endpoints" | "fetch"> & Partial<ConnectOptions>) {
+  const time = new VirtualTime();
+  // Selects the first endpoint, then waits half of the maximum.
+  let asked = 0;
+  const random = () => asked++ === 0 ? 0 : 0.5;
+  return { time, kv: connect({ timers: time, random, fetchOnce: options.fetch!, ...options }) };
+}
+
+const pause = (time: VirtualTime, ms: number) =>
+  time.run(new Promise<void>((resolve) => void time.after(ms, resolve)));
+
+Deno.test("an address that was learnt and swallows what it is sent costs no request", async () => {
+  const cluster = new FakeCluster();
+  cluster.leader = "n2";
+  cluster.fault = ({ node }) => node.id === "n1" ? null : "hang";
+  const [given = ""] = cluster.urls;
+  const { time, kv } = connected({ endpoints: [given], fetch: cluster.fetch });
+  for (let request = 0; request < 100; request++) {
+    const startMs = time.nowMs();
+    await time.run(kv.put("x", request));
+    assertEquals(time.nowMs() - startMs, 0, `request ${request}`);
+    await pause(time, 1_000);
+  }
+  assertEquals(kv.endpoints, cluster.urls);
+  cluster.fault = () => null;
+  await pause(time, 30_000);
+  await time.run(kv.put("x", 1));
+  await time.settle();
+  await time.run(kv.put("x", 2));
+  const last = cluster.arrivals.filter(({ method }) => method === "PUT").at(-1);
+  assertEquals(last?.node.id, "n2", "it is asked once it answers");
+  await kv.close();
+  assertEquals(time.pending, 0);
+});
+
+Deno.test("behind an address that was learnt there may be another cluster: it gets nothing", async () => {
+  const [meant, other] = [clusterAt("meant", { size: 2 }), clusterAt("other", { size: 2 })];
+  // The second node reports a URL that belongs to another host from the client's view.
+  meant.leader = other.leader = "n2";
+  meant.nodes[1]!.url = other.urls[1]!;
+  // Two new clusters give their sessions the same ids.
+  other.sessions.set("s1", new Map());
+  const fetch = network(other, meant);
+  const { time, kv } = connected({ endpoints: [meant.urls[0]!], fetch });
+  for (let request = 0; request < 5; request++) {
+    await time.run(kv.put("x", request));
+    await pause(time, 60_000);
+  }
+  assertEquals([meant.applied.length, other.applied.length], [5, 0]);
+  assert(other.arrivals.length > 0);
+  await kv.close();
+});
+
+Deno.test("endpoints of two clusters are refused before anything is written", async () => {
+  for (const first of [0, 0.9]) {
+    const [one, other] = [clusterAt("one"), clusterAt("other")];
+    const endpoints = [...one.urls, ...other.urls];
+    const options = { endpoints, fetch: network(one, other), random: () => first, discover: false };
+    const { time, kv } = connected(options);
+    for (let attempt = 0; attempt < 2; attempt++) {
+      const error = await assertRejects(
+        () => time.run(kv.put("x", 1)),
+        KvError,
+        "one-n1.test belongs",
+      );
+      assertEquals([error.code, error.outcome], ["different_clusters", "not_applied"]);
+      assertEquals(error.retryable, false);
+    }
+    await assertRejects(() => time.run(kv.get("x")), KvError, "other-n1.test to");
+    assertEquals([one.applied, other.applied], [[], []]);
+    // The same client works again once the endpoint is corrected.
+    other.clusterId = "one";
+    await time.run(kv.put("x", 1));
+    await kv.close();
+  }
+});
+
+Deno.test("a node of another cluster that comes late, in place of one that died, gets nothing", async () => {
+  const [one, other] = [clusterAt("one"), clusterAt("other")];
+  other.fault = () => "refuse";
+  const endpoints = [...one.urls, ...other.urls];
+  const { time, kv } = connected({ endpoints, fetch: network(one, other), discover: false });
+  await time.run(kv.put("x", 1));
+  one.fault = () => "refuse";
+  other.fault = () => null;
+  other.sessions.set("s1", new Map());
+  const error = await assertRejects(() => time.run(kv.put("x", 2)), KvError);
+  assertEquals([error.code, error.outcome], ["different_clusters", "not_applied"]);
+  assertEquals(other.applied, []);
+  // The same happens while a restored cluster starts, so a queue's listener tries again.
+  assertEquals(error.retryable, true);
+  [one.clusterId, one.fault] = ["other", () => null];
+  await time.settle();
+  await time.run(kv.put("x", 3));
+  await kv.close();
+});
+
+Deno.test("a cluster that was restored under the same addresses is used again", async () => {
+  const cluster = new FakeCluster();
+  const { time, kv } = connected({ endpoints: cluster.urls, fetch: cluster.fetch });
+  await time.run(kv.put("x", 1));
+  cluster.clusterId = "restored";
+  cluster.sessions.clear();
+  cluster.fault = ({ node }) => node.id === "n2" ? "refuse" : null;
+  await time.run(kv.put("x", 2));
+  cluster.fault = () => null;
+  await pause(time, 1_000);
+  await time.run(kv.put("x", 3));
+  assertEquals(cluster.applied.length, 3);
+  await kv.close();
+});
+
+Deno.test("a write with little time is not kept from being sent by an endpoint that says nothing", async () => {
+  const cluster = new FakeCluster();
+  cluster.fault = ({ node }) => node.id === "n3" ? "hang" : null;
+  const { time, kv } = connected({ endpoints: cluster.urls, fetch: cluster.fetch });
+  await time.run(kv.put("x", 1, { timeoutMs: 300 }));
+  assertEquals(cluster.applied.length, 1);
+  assert(time.nowMs() <= 100, `${time.nowMs()} of 300 ms`);
+  await kv.close();
+});
+
+Deno.test("an endpoint that swallows what it is sent holds up the first write for a moment, and no other", async () => {
+  const cluster = new FakeCluster();
+  cluster.fault = ({ node }) => node.id === "n3" ? "hang" : null;
+  const { time, kv } = connected({ endpoints: cluster.urls, fetch: cluster.fetch });
+  await time.run(kv.put("x", 1));
+  assert(time.nowMs() <= 500, `${time.nowMs()} ms`);
+  for (let request = 0; request < 20; request++) {
+    const startMs = time.nowMs();
+    await time.run(kv.put("x", request));
+    assertEquals(time.nowMs() - startMs, 0);
+    await pause(time, 10_000);
+  }
+  await kv.close();
+});
+
+Deno.test("a client follows a recovery once the old cluster has no quorum, and notices its return", async () => {
+  const old = clusterAt("site", { size: 3 });
+  const recovered = clusterAt("site", { clusterId: "recovered" });
+  let route = network(old);
+  const { time, kv } = connected({ endpoints: old.urls, fetch: (url, init) => route(url, init) });
+  await time.run(kv.put("x", 1));
+  route = network(recovered, old);
+  await time.run(kv.put("x", 2));
+  await pause(time, 60_000);
+  assertEquals((await time.run(kv.get("x")))?.value, 2);
+
+  old.fault = () => {
+    const response = failure("no_leader");
+    response.headers.set("RaftKV-Cluster", "site");
+    return response;
+  };
+  await time.run(kv.put("x", 3));
+  assertEquals([old.applied.length, recovered.applied.length], [2, 1]);
+
+  old.fault = () => null;
+  await pause(time, 60_000);
+  await time.run(kv.get("x"));
+  await assertRejects(() => time.run(kv.put("x", 4)), KvError, "different clusters");
+  await kv.close();
+});
+
+Deno.test("a write whose response was lost is not repeated in the next store", async () => {
+  const cluster = new FakeCluster(1);
+  const { time, kv } = connected({ endpoints: cluster.urls, fetch: cluster.fetch });
+  await time.run(kv.put("x", 1));
+  cluster.fault = () => {
+    cluster.clusterId = "restored";
+    cluster.fault = () => null;
+    return "lose_reply";
+  };
+  const error = await assertRejects(() => time.run(kv.put("x", 2)), KvError);
+  assertEquals([error.outcome, cluster.applied.length], ["unknown", 2]);
+  await kv.close();
+});

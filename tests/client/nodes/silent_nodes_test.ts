@@ -1,0 +1,87 @@
+import { assertEquals, assertLess } from "@std/assert";
+import { connect } from "@raftkv/client";
+import { anyAborted } from "../../../cli/stop_signal.ts";
+import { VirtualTime } from "../virtual_time.ts";
+
+/** Three nodes, of which only the last responds after the first watch has begun. A watch gets one bookmark. */
+function twoFallSilent() {
+  const time = new VirtualTime();
+  const watched: string[] = [];
+  const bookmark = new TextEncoder().encode('{"type":"bookmark","revision":1}\n');
+  const fetch = async (address: string, { signal }: RequestInit): Promise<Response> => {
+    const { hostname, pathname } = new URL(address);
+    if (pathname === "/v1/watch") watched.push(hostname);
+    const isLater = watched.length > 1 || time.nowMs() > 0;
+    if (isLater && hostname !== "n3.test") await anyAborted(signal!);
+    signal!.throwIfAborted();
+    const body = pathname === "/health"
+      ? '{"status":"ok"}'
+      : new ReadableStream({ start: (stream) => stream.enqueue(bookmark) });
+    return new Response(body, { headers: { "RaftKV-Cluster": "c" } });
+  };
+  const endpoints = ["http://n1.test", "http://n2.test", "http://n3.test"];
+  const options = { endpoints, discover: false, timers: time, random: () => 0, fetch };
+  return { time, watched, options };
+}
+
+Deno.test("a watch whose node falls silent passes over the other silent ones", async () => {
+  const { time, watched, options } = twoFallSilent();
+  await using kv = connect(options);
+  // A first watch lets the client hear from all nodes.
+  for (let count = 0; count < 2; count++) {
+    await time.settle();
+    const events = kv.watch({ bookmarks: true });
+    await time.run(events.next());
+    await events.return();
+  }
+  assertEquals(watched, ["n1.test", "n1.test", "n3.test"]);
+});
+
+Deno.test("a watch does the same if the silence begins in an open stream", async () => {
+  const { time, watched, options } = twoFallSilent();
+  await using kv = connect(options);
+  const events = kv.watch({ bookmarks: true });
+  await time.run(events.next());
+  await time.run(events.next());
+  await events.return();
+  assertEquals(watched, ["n1.test", "n3.test"]);
+});
+
+Deno.test("a status with a short time limit arrives although a member is silent", async () => {
+  const time = new VirtualTime();
+  const status = { clusterId: "c", nodeId: "n1", leaderId: "n1", term: 1, nodes: [] };
+  const fetch = async (address: string, { signal }: RequestInit): Promise<Response> => {
+    const waitMs = parseInt(new URL(address).searchParams.get("timeout") ?? "1000");
+    await new Promise<void>((resolve) => time.after(waitMs + 1, resolve));
+    signal!.throwIfAborted();
+    return Response.json(status);
+  };
+  await using kv = connect({ endpoints: ["http://n1.test"], discover: false, timers: time, fetch });
+  assertEquals(await time.run(kv.status({ timeoutMs: 2_000 })), status);
+});
+
+Deno.test("a watch over HTTP notices a new store that draws its id after it has accepted the watch", async () => {
+  const time = new VirtualTime();
+  const streams: ReadableStreamDefaultController[] = [];
+  let storeId: string | null = "old";
+  const fetch = (address: string): Promise<Response> => {
+    const headers = { "RaftKV-Cluster": "c", "RaftKV-Node": "n1", "RaftKV-Members-Index": "1" };
+    const body = new URL(address).pathname === "/v1/watch"
+      ? new ReadableStream({ start: (stream) => void streams.push(stream) })
+      : '{"status":"ok","revision":2,"items":[],"cursor":null}';
+    const store = storeId === null ? {} : { "RaftKV-Store": storeId };
+    return Promise.resolve(new Response(body, { headers: { ...headers, ...store } }));
+  };
+  await using kv = connect({ endpoints: ["http://n1.test"], discover: false, timers: time, fetch });
+  const events = kv.watch({ revision: 100 });
+  const first = events.next();
+  await time.settle();
+  storeId = null;
+  streams[0]!.close();
+  await time.pass(200);
+  assertEquals(streams.length, 2);
+  storeId = "new";
+  assertEquals((await time.run(first)).value?.type, "reset");
+  assertLess(time.nowMs(), 1_000);
+  await events.return();
+});

@@ -1,0 +1,35 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { KvError } from "@raftkv/client";
+import { Limiter } from "../../../client/request/limiter.ts";
+import { VirtualTime } from "../virtual_time.ts";
+
+const sleep = (time: VirtualTime, ms: number) => new Promise<void>((end) => time.after(ms, end));
+
+Deno.test("a burst that takes longer than the time limit succeeds, in order", async () => {
+  const time = new VirtualTime();
+  const limiter = new Limiter({ timers: time, places: 2 });
+  const starts = await time.run(
+    Promise.all(Array.from({ length: 6 }, () =>
+      limiter.run({ timeoutMs: 100 }, async () => {
+        const startMs = time.nowMs();
+        await sleep(time, 80);
+        return startMs;
+      }))),
+  );
+  assertEquals([starts, limiter.isIdle, time.pending], [[0, 0, 80, 80, 160, 160], true, 0]);
+});
+
+Deno.test("without progress a waiting call fails in its time, or with its signal", async () => {
+  const time = new VirtualTime();
+  const limiter = new Limiter({ timers: time, places: 1 });
+  const first = limiter.run({ timeoutMs: Infinity }, () => sleep(time, 500));
+  const never = () => Promise.reject(new Error("It has run"));
+  const caller = new AbortController();
+  const aborted = limiter.run({ timeoutMs: 100, signal: caller.signal }, never);
+  caller.abort(new Error("Enough"));
+  await assertRejects(() => aborted, Error, "Enough");
+  const late = await assertRejects(() => time.run(limiter.run({ timeoutMs: 100 }, never)), KvError);
+  assertEquals([late.outcome, time.nowMs()], ["not_applied", 100]);
+  await time.run(first);
+  assertEquals(limiter.isIdle, true);
+});

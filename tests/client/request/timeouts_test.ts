@@ -1,0 +1,202 @@
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { connect, KvError } from "@raftkv/client";
+import type { ClaimStore } from "../../../client/lease/claim_store.ts";
+import { claim } from "../../../client/lease/mutex.ts";
+import { EndpointPicker } from "../../../client/nodes/endpoint_picker.ts";
+import { systemTimers } from "../../../client/time/timers.ts";
+import { follow } from "../../../client/watch/watcher.ts";
+import { Places } from "../../../client/lease/places.ts";
+import { VirtualTime } from "../virtual_time.ts";
+
+const failed = (code: "timeout" | "compacted" | "invalid_key") =>
+  new KvError(code, { code, retryable: code === "timeout", outcome: "not_applied" });
+
+Deno.test("no time is too long for a timer: what runtimes take for none at all", () => {
+  const delays: (number | undefined)[] = [];
+  const original = globalThis.setTimeout;
+  globalThis.setTimeout = ((ring: () => void, delayMs?: number) => {
+    if (delays.push(delayMs) < 3) ring();
+    return 0;
+  }) as unknown as typeof setTimeout;
+  try {
+    systemTimers.after(Infinity, () => {});
+    assertEquals(delays, []);
+    systemTimers.after(2 ** 31 + 4, () => {});
+    assertEquals(delays, [2 ** 31 - 1, 5]);
+  } finally {
+    globalThis.setTimeout = original;
+  }
+});
+
+Deno.test("an update that is overtaken again and again ends with the client's own time", async () => {
+  const time = new VirtualTime();
+  const message = { code: "precondition_failed", message: "", retryable: false };
+  await using kv = connect({
+    endpoints: ["http://n1.test"],
+    discover: false,
+    timeoutMs: 100,
+    timers: time,
+    fetch: (url, { method }) => {
+      if (url.includes("/sessions")) return json({ session: "1", revision: 1 });
+      if (method === "PUT") return json({ error: { ...message, outcome: "not_applied" } }, 409);
+      return json({
+        key: "k",
+        value: 1,
+        revision: 1,
+        createRevision: 1,
+        modRevision: 1,
+        version: 1,
+      });
+    },
+  });
+  const error = await assertRejects(() => time.run(kv.update("k", () => 2)), KvError);
+  assertEquals(error.code, "precondition_failed");
+  assert(time.nowMs() <= 100, `${time.nowMs()} ms`);
+});
+
+Deno.test("an end of a lease whose answer was lost is unknown", async () => {
+  await using kv = connect({
+    endpoints: ["http://n1.test"],
+    discover: false,
+    fetch: (_, { method }) => {
+      if (method === "DELETE") return Promise.reject(new TypeError("The connection broke"));
+      return json({ lease: "1", ttl: 9, grantedTtl: 9, keys: [], revision: 1 });
+    },
+  });
+  const lease = await kv.adoptLease("1");
+  const error = await assertRejects(() => lease.revoke({ timeoutMs: 30 }), KvError);
+  assertEquals([error.code, error.outcome], ["timeout", "unknown"]);
+});
+
+Deno.test("a watch asks again for a state that could not be had, or was compacted under way", async () => {
+  const answers = [failed("timeout"), failed("compacted"), { revision: 7, entries: [] }];
+  const parts = {
+    open: () => {
+      throw new Error("Not before the state");
+    },
+    endpoints: new EndpointPicker(["http://n1.test"], 0),
+    check: () => Promise.resolve(),
+    timers: systemTimers,
+    random: () => 0,
+    closed: new AbortController().signal,
+    list: () => {
+      const answer = answers.shift()!;
+      return answer instanceof KvError ? Promise.reject(answer) : Promise.resolve(answer);
+    },
+  };
+  const events = follow(parts, { initial: true });
+  assertEquals((await events.next()).value, { type: "reset", revision: 7, entries: [] });
+  await events.return();
+  answers.push(failed("invalid_key"));
+  await assertRejects(() => follow(parts, { initial: true }).next(), KvError, "invalid_key");
+});
+
+Deno.test("a watch ends with its signal, whatever the body of its answer does", async () => {
+  let isCanceled = false;
+  await using kv = connect({
+    endpoints: ["http://n1.test"],
+    discover: false,
+    fetch: () =>
+      Promise.resolve(new Response(new ReadableStream({ cancel: () => void (isCanceled = true) }))),
+  });
+  const giveUp = new AbortController();
+  const next = kv.watch({ signal: giveUp.signal }).next();
+  setTimeout(() => giveUp.abort(new DOMException("Enough", "AbortError")), 0);
+  await assertRejects(() => next, DOMException, "Enough");
+  assertEquals(isCanceled, true);
+});
+
+Deno.test("whoever gives up a lock is told soon, even if the claim cannot be withdrawn", async () => {
+  const time = new VirtualTime();
+  const closed = new AbortController().signal;
+  const written = { modRevision: 2, version: 1 };
+  const store: Partial<ClaimStore> = {
+    timers: time,
+    random: () => 0,
+    places: new Places({ timers: time, doubtMs: () => -Infinity, revoke: () => Promise.resolve() }),
+    putFirst: () => Promise.resolve(null),
+    grant: () => Promise.resolve({ id: "1", ttl: 3_000, sentMs: 0 }),
+    leaseContext: () => ({
+      timers: time,
+      closed,
+      renew: () => Promise.resolve(),
+      revoke: ({ timeoutMs = Infinity }) =>
+        new Promise((_, reject) => time.after(timeoutMs, () => reject(failed("timeout")))),
+    }),
+    put: () => Promise.resolve({ ...written, createRevision: 2 }),
+    entries: () =>
+      Promise.resolve({
+        revision: 2,
+        entries: [{ key: "q/other", createRevision: 1 }, {
+          key: "q/0000000000000001",
+          createRevision: 2,
+        }].map((each) => ({ ...written, value: null, ...each })),
+      }),
+    // deno-lint-ignore require-yield -- a watch without events
+    async *watch({ signal }) {
+      await new Promise((_, reject) =>
+        signal?.addEventListener("abort", () => reject(signal.reason))
+      );
+    },
+  };
+  const request = { what: "lock q", value: null, options: { timeoutMs: 100 } };
+  const waiting = claim(store as ClaimStore, "q/", request);
+  await time.run(assertRejects(() => waiting, KvError, "Another client holds it"));
+  assert(time.nowMs() <= 5_000, `${time.nowMs()} ms`);
+});
+
+function json(body: unknown, status = 200): Promise<Response> {
+  return Promise.resolve(Response.json(body, { status }));
+}
+
+/** Connects to two nodes, without delays between attempts. Each request takes a second. */
+function hurried(fetch: (url: string) => Promise<Response>) {
+  let nowMs = 0;
+  const slowly = (url: string) => (nowMs += 1_000, fetch(url));
+  const after = (delayMs: number, ring: () => void) => {
+    if (delayMs === 0) queueMicrotask(ring);
+    return () => {};
+  };
+  return connect({
+    endpoints: ["http://n1.test", "http://n2.test"],
+    discover: false,
+    random: () => 0,
+    timers: { nowMs: () => nowMs, after },
+    fetch: slowly,
+    fetchOnce: slowly,
+  });
+}
+
+Deno.test("a timeout keeps the reason of a node, although a later attempt has none", async () => {
+  const codes = ["members_outdated"];
+  await using kv = hurried((url) => {
+    const code = url.includes("/v1/kv") && codes.shift() || "timeout";
+    return json({ error: { code, message: code, retryable: true, outcome: "not_applied" } }, 503);
+  });
+  await assertRejects(() => kv.get("a", { timeoutMs: 9_000 }), KvError, "members_outdated");
+});
+
+Deno.test("an administrative request that ends in doubt keeps the reason of a node", async () => {
+  const late = { code: "timeout", message: "Late.", retryable: true, outcome: "unknown" };
+  const outdated = { ...late, code: "members_outdated", message: "Old.", outcome: "not_applied" };
+  const endings = [() => json({ error: late }, 504), () => Promise.reject(new TypeError("reset"))];
+  for (const ending of endings) {
+    let attempts = 0;
+    await using kv = hurried((url) =>
+      url.includes("/roles") && ++attempts > 1 ? ending() : json({ error: outdated }, 503)
+    );
+    const { message, outcome } = await assertRejects(() => kv.auth.deleteRole("r"), KvError);
+    assertMatch(message, /. \(an earlier response from http:\/\/n\d\.test: Old\.\)$/);
+    assertEquals([attempts, outcome], [2, "unknown"]);
+  }
+});
+
+Deno.test("the only attempt of an administrative request has all its time", async () => {
+  const timeouts: (string | null)[] = [];
+  await using kv = hurried((url) => {
+    if (url.includes("/roles")) timeouts.push(new URL(url).searchParams.get("timeout"));
+    return json({}, 400);
+  });
+  await assertRejects(() => kv.auth.deleteRole("r", { timeoutMs: 30_000 }), KvError);
+  assertEquals(timeouts, ["27000ms"]);
+});
