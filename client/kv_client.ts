@@ -9,7 +9,7 @@ import type {
   ResponseOf,
 } from "@raftkv/core/api";
 import { hasShape } from "./wire/response_checks.ts";
-import { httpSender } from "./connection/attempt.ts";
+import { httpSender } from "./connection/http.ts";
 import { Claim, type ClaimOptions } from "./lease/claim.ts";
 import { ClaimStore } from "./lease/claim_store.ts";
 import { claim, firstOf, tryClaim, WITHDRAW_MS_MAX } from "./lease/mutex.ts";

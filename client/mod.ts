@@ -54,7 +54,6 @@ export type {
   PutOptions,
   ReadOptions,
   RemoveOptions,
-  TlsOptions,
   WriteCondition,
 } from "./options.ts";
 export { type Selection, under } from "./txn/selection.ts";
@@ -93,7 +92,8 @@ export type {
   WatchEvent,
   WatchOptions,
 } from "./watch/watch_event.ts";
-export type { Fetch } from "./connection/attempt.ts";
+export type { Fetch } from "./connection/http.ts";
+export type { TlsOptions } from "./connection/tls_options.ts";
 export type { RequestOptions } from "./request_options.ts";
 export type { OpenSocket, SocketLike } from "./connection/socket.ts";
 export type { Auth, CertificateOptions, TokenOptions } from "./auth.ts";

@@ -1,13 +1,14 @@
 // The options of a client and its methods.
 
 import type { Json } from "@raftkv/core/api";
-import type { Fetch } from "./connection/attempt.ts";
+import type { Fetch } from "./connection/http.ts";
 import type { ClaimOptions } from "./lease/claim.ts";
 import type { OperationFields } from "./wire/operation.ts";
 import type { RequestOptions } from "./request_options.ts";
 import { revisionOf, type Seen } from "./txn/compare.ts";
 import type { Selection } from "./txn/selection.ts";
 import type { OpenSocket } from "./connection/socket.ts";
+import type { TlsOptions } from "./connection/tls_options.ts";
 import type { Timers } from "./time/timers.ts";
 import type { Storable } from "./txn/value.ts";
 import type { Lifetime } from "./txn/txn_operation.ts";
@@ -63,21 +64,6 @@ export interface ConnectOptions {
   readonly random?: () => number;
   /** The clock and timers; the runtime's if not given. */
   readonly timers?: Timers;
-}
-
-/**
- * The certificates of a client: the content of files in PEM. Node needs version 20.16 or later for them.
- *
- * The runtime checks the certificate of a node. Deno trusts its public CAs besides `ca`. It ignores key
- * usages, and the dates and constraints of `ca`. It refuses a CA's certificate as that of a node.
- */
-export interface TlsOptions {
-  /** The authority that has signed the certificates of the nodes. */
-  readonly ca?: string;
-  /** The client's own certificate, for nodes that ask for one. */
-  readonly cert?: string;
-  /** The private key of that certificate. */
-  readonly key?: string;
 }
 
 /** Options of a read. */

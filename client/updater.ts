@@ -3,7 +3,7 @@
 import type { PutAnswer } from "@raftkv/core/api";
 import { Limiter } from "./request/limiter.ts";
 import { RequestScope } from "./time/request_scope.ts";
-import { backoffMs } from "./request/retry.ts";
+import { backoffMs } from "./time/backoff.ts";
 import type { Timers } from "./time/timers.ts";
 import type { Kv } from "./kv.ts";
 import { KvError } from "./kv_error.ts";

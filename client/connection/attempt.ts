@@ -1,17 +1,62 @@
-// Sends one request to one endpoint, without retries, and returns the response or a failure.
+// An attempt is one try of a request at one endpoint. It ends with a response or a failure.
 
-import { type OperationName, specOf } from "@raftkv/core/api";
-import { encodeAcceptedStore, type StoreIdentity } from "@raftkv/core/identity/internal";
-import { isFailureBody, parseJson } from "../wire/response_checks.ts";
-import { httpRequestOf, isTimed, type OperationRequest } from "../wire/operation.ts";
-import { classifyNetworkError, UnansweredLookupError } from "./network_failure.ts";
-import { type RequestScope, TIMED_OUT } from "../time/request_scope.ts";
-import { afterResending } from "./resending.ts";
-import { type ResponseSource, sourceOf } from "../wire/response_source.ts";
-import { type AttemptFailure, attemptLimitMs, type RequestKind, silence } from "../request/retry.ts";
+import type { FailureCode, Outcome } from "@raftkv/core/api";
+import type { StoreIdentity } from "@raftkv/core/identity/internal";
+import type { RequestScope } from "../time/request_scope.ts";
+import type { OperationRequest } from "../wire/operation.ts";
+import type { ResponseSource } from "../wire/response_source.ts";
 
-/** The part of `fetch` that the client uses; any implementation will do. */
-export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
+/**
+ * The kind of a request. A `write` has an idempotency key. An `idempotent_write` has none, because
+ * it may be applied twice. An `admin` request changes the cluster, and must not be repeated if it
+ * may have had an effect. Opening a session counts as a `read`, because an unused session does no
+ * harm.
+ */
+export type RequestKind = "read" | "write" | "idempotent_write" | "admin";
+
+/** The failure of an attempt. */
+export type AttemptFailure =
+  /** No connection was established, so the request was certainly not sent. */
+  | { readonly kind: "refused"; readonly message: string }
+  /** The connection broke, or no response came in time: the request may have been applied. */
+  | {
+    readonly kind: "lost";
+    readonly message: string;
+    /** The time for which the client waited, if no response came. */
+    readonly silentMs?: number;
+  }
+  /** The server responded with a failure. */
+  | {
+    readonly kind: "responded";
+    readonly code: FailureCode;
+    readonly message: string;
+    readonly retryable: boolean;
+    readonly outcome: Outcome;
+    /** Whether it may be the response to a second copy, after a first one that was applied. */
+    readonly mayBeSecondCopy?: true;
+  }
+  /** The response is not of RaftKV's API. */
+  | {
+    readonly kind: "unrecognized";
+    readonly message: string;
+    readonly status: number;
+    readonly mayBeSecondCopy?: true;
+  };
+
+/** Returns the failure of an attempt that got no response within its time. */
+export function silence(limitMs: number): AttemptFailure {
+  return {
+    kind: "lost",
+    message: `No response within ${Math.round(limitMs)} ms`,
+    silentMs: limitMs,
+  };
+}
+
+/** Returns the failure of an attempt at a node of another store. */
+export function otherStore(outcome: Outcome): AttemptFailure {
+  const message = "The node belongs to another store";
+  return { kind: outcome === "unknown" ? "lost" : "refused", message };
+}
 
 /** The result of an attempt: the content of the response, or a failure. */
 export type AttemptResult =
@@ -41,6 +86,8 @@ export interface Attempt {
   readonly request: RequestKind;
   readonly scope: RequestScope;
   readonly limitMs: number;
+  /** The longest wait for a sign that the node is up, if the attempt needs one before it is sent. */
+  readonly connectMsMax?: number;
   /** The store that it is meant for. A node of another store does not carry it out. */
   readonly store?: StoreIdentity;
 }
@@ -51,102 +98,6 @@ export interface Attempt {
  */
 export type SendRequest = (endpoint: string, attempt: Attempt) => Promise<AttemptResult>;
 
-/** The ways of sending a request over HTTP. */
-export interface Fetches {
-  /** Sends a request, and may send it again when a connection breaks. */
-  readonly fetch: Fetch;
-  /** Sends a request at most once; null if there is no such way. */
-  readonly fetchOnce: Fetch | null;
-}
-
-/** Sends operations over HTTP. */
-export function httpSender({ fetch, fetchOnce }: Fetches): SendRequest {
-  const send = senderOn(fetch);
-  const sendChange = fetchOnce === null ? resendingSender(send) : senderOn(fetchOnce);
-  return (endpoint, attempt) => (attempt.request === "read" ? send : sendChange)(endpoint, attempt);
-}
-
-/** Sends changes by a `fetch` that may send them twice. */
-function resendingSender(send: SendRequest): SendRequest {
-  return async (endpoint, attempt) => {
-    const { request, scope, limitMs } = attempt;
-    const endMs = scope.elapsedMs + limitMs;
-    if (request === "admin") {
-      // It gets no second attempt after a refused connection, so it goes only to a node that responds.
-      const operation = { op: "health", fields: {} } as const;
-      const probe = {
-        operation,
-        request: "read",
-        scope,
-        limitMs: attemptLimitMs(limitMs),
-      } as const;
-      const probed = await send(endpoint, probe);
-      if (probed.kind === "failure" && probed.from === null) {
-        return noResponse({ kind: "refused", message: probed.failure.message });
-      }
-      attempt = { ...attempt, limitMs: Math.max(1, endMs - scope.elapsedMs) };
-    }
-    const result = await send(endpoint, attempt);
-    if (result.kind === "success") return result;
-    const hasIdempotencyKey = request === "write";
-    return { ...result, failure: afterResending(result.failure, { hasIdempotencyKey }) };
-  };
-}
-
-function senderOn(fetch: Fetch): SendRequest {
-  return async (endpoint, { operation, scope, limitMs, store = {} }) => {
-    const { op, fields } = operation;
-    const timeout = isTimed(op, serverMs(limitMs)) ? `${serverMs(limitMs)}ms` : undefined;
-    const { target, ...init } = httpRequestOf({ ...operation, fields: { ...fields, timeout } });
-    const range = encodeAcceptedStore(store);
-    const headers = { ...init.headers };
-    if (range !== null) headers.accept += `, ${range}`;
-    try {
-      const result = await scope.limit(limitMs, async (signal) => {
-        try {
-          return await resultOf(await fetch(endpoint + target, { ...init, headers, signal }), op);
-        } catch (error) {
-          // It says more than that the time is over.
-          if (error instanceof UnansweredLookupError) {
-            return noResponse(classifyNetworkError(error));
-          }
-          throw error;
-        }
-      });
-      return result === TIMED_OUT ? noResponse(silence(limitMs)) : result;
-    } catch (error) {
-      scope.signal.throwIfAborted();
-      return noResponse(classifyNetworkError(error));
-    }
-  };
-}
-
-/** Reads the response to an operation. */
-export async function resultOf(response: Response, op: OperationName): Promise<AttemptResult> {
-  const { media = {}, statuses = {} } = specOf(op);
-  const { headers, ok, status } = response;
-  const from = sourceOf(headers);
-  const type = Object.keys(media).find((each) => headers.get("content-type")?.startsWith(each));
-  if (ok && type !== undefined) {
-    return { kind: "success", body: await contentOf(response, type), status, from };
-  }
-  const body = parseJson(await response.text());
-  if (body !== undefined && (ok || status in statuses)) {
-    return { kind: "success", body, status, from };
-  }
-  const failure: AttemptFailure = isFailureBody(body)
-    ? { ...body.error, kind: "responded" }
-    : unrecognized(status);
-  return { kind: "failure", failure, from };
-}
-
-/** Reads text and single messages whole. Any other content may be large or endless. */
-async function contentOf(response: Response, type: string): Promise<unknown> {
-  if (type === "text/plain") return await response.text();
-  if (type === "application/x-protobuf") return new Uint8Array(await response.arrayBuffer());
-  return response.body;
-}
-
 /** Returns the failure of a response that is not of this API. */
 export function unrecognized(status: number): AttemptFailure {
   const message = status === 401
@@ -155,11 +106,34 @@ export function unrecognized(status: number): AttemptFailure {
   return { kind: "unrecognized", status, message };
 }
 
-function noResponse(failure: AttemptFailure): AttemptResult {
-  return { kind: "failure", failure, from: null };
-}
-
 /** Returns the server's part of an attempt's time, in milliseconds. */
 export function serverMs(limitMs: number): number {
   return Math.max(1, Math.min(SERVER_MS_MAX, Math.floor(limitMs * SERVER_SHARE)));
+}
+
+/**
+ * The statuses with which a proxy refuses a request before it forwards it. It may send 408 and 499 later,
+ * and `raftkv proxy` sends 409 for an unknown outcome.
+ */
+const UNFORWARDED: ReadonlySet<number> = new Set(
+  [400, 401, 403, 404, 405, 407, 411, 413, 414, 415, 421, 424, 426, 429, 431],
+);
+
+/** Returns what one failed attempt says about the fate of a write. */
+export function outcomeOf(failure: AttemptFailure): Outcome {
+  return "mayBeSecondCopy" in failure ? "unknown" : lastCopyOutcomeOf(failure);
+}
+
+/** Returns the same for the last copy of a request that `fetch` may have sent twice. */
+export function lastCopyOutcomeOf(failure: AttemptFailure): Outcome {
+  switch (failure.kind) {
+    case "refused":
+      return "not_applied";
+    case "lost":
+      return "unknown";
+    case "responded":
+      return failure.outcome;
+    case "unrecognized":
+      return UNFORWARDED.has(failure.status) ? "not_applied" : "unknown";
+  }
 }

@@ -2,7 +2,7 @@
 // this reads what each runtime adds. In doubt the request may have been sent. An error tells only of the
 // last copy of a request; `resending.ts` covers earlier ones.
 
-import type { AttemptFailure } from "../request/retry.ts";
+import type { AttemptFailure } from "./attempt.ts";
 
 /** System calls of Node that run before a byte is sent. */
 const SYSCALLS_BEFORE_SENDING: readonly unknown[] = ["connect", "getaddrinfo"];

@@ -7,11 +7,11 @@
 
 import { type OperationName, type RequestOf, type ResponseOf, specOf } from "@raftkv/core/api";
 import { KvError } from "../kv_error.ts";
-import { type Fetch, resultOf } from "./attempt.ts";
-import { parseEndpoint } from "../nodes/endpoint_picker.ts";
+import { type Fetch, resultOf } from "./http.ts";
+import { parseEndpoint } from "../wire/endpoint_url.ts";
 import { callOf, httpRequestOf, type OperationRequest } from "../wire/operation.ts";
 import { afterResending } from "./resending.ts";
-import { outcomeOf } from "../request/retry.ts";
+import { outcomeOf } from "./attempt.ts";
 import { sendingOnce } from "./sending_once.ts";
 
 export { KvError };

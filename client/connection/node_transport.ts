@@ -1,7 +1,7 @@
 // HTTPS with certificates of the program's own in Node, whose `fetch` takes none.
 
-import type { TlsOptions } from "../options.ts";
-import type { Fetch } from "./attempt.ts";
+import type { TlsOptions } from "./tls_options.ts";
+import type { Fetch } from "./http.ts";
 
 /** The parts of `node:https` in use. */
 interface Https {

@@ -5,7 +5,7 @@
 // both copies must have the same fate.
 
 import type { FailureCode } from "@raftkv/core/api";
-import type { AttemptFailure } from "../request/retry.ts";
+import type { AttemptFailure } from "./attempt.ts";
 
 /** The refusals that follow from the request alone. */
 const BY_REQUEST: ReadonlySet<FailureCode> = new Set([

@@ -1,6 +1,6 @@
 // Keeps the runtime's `fetch` from sending a request again when a reused connection breaks.
 
-import type { Fetch } from "./attempt.ts";
+import type { Fetch } from "./http.ts";
 
 /** The parts of the global scope that name the runtime. */
 interface Scope {

@@ -9,15 +9,16 @@ import { isFailure } from "../wire/response_checks.ts";
 import {
   type Attempt,
   type AttemptResult,
+  otherStore,
   type SendRequest,
   serverMs,
+  silence,
   unrecognized,
 } from "./attempt.ts";
 import { lookupGate } from "./lookup_gate.ts";
 import { isTimed } from "../wire/operation.ts";
 import { TIMED_OUT } from "../time/request_scope.ts";
 import { Socket, type SocketContext, type SocketMessage } from "./socket.ts";
-import { otherStore, silence } from "../request/retry.ts";
 
 /** The options of a {@linkcode SocketPool}. */
 export interface SocketPoolContext extends SocketContext {

@@ -5,7 +5,7 @@ import { unrecognized } from "./attempt.ts";
 import { LimitError } from "../time/request_scope.ts";
 import type { Socket, SocketMessage } from "./socket.ts";
 import type { SocketPool } from "./socket_pool.ts";
-import type { WatchMessage } from "../watch/watch_event.ts";
+import type { WatchMessage } from "../wire/watch_message.ts";
 import { type OpenWatch, WatchBroken, type WatchFields } from "./watch_stream.ts";
 
 /**

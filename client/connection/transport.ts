@@ -1,12 +1,22 @@
 // The `fetch` and the WebSockets of a client, with its token and certificates.
 
-import type { ConnectOptions, TlsOptions } from "../options.ts";
+import type { TlsOptions } from "./tls_options.ts";
 import type { OpenSocket } from "./socket.ts";
-import type { Fetch, Fetches } from "./attempt.ts";
+import type { Fetch, Fetches } from "./http.ts";
 import { lookupGate } from "./lookup_gate.ts";
 import { nodeTransport } from "./node_transport.ts";
 import { ProxyBypass } from "./proxy_bypass.ts";
 import { sendingOnce } from "./sending_once.ts";
+
+/** The options of `connect` that decide the way to the nodes. */
+export interface TransportOptions {
+  readonly endpoints: readonly string[];
+  readonly token?: string | undefined;
+  readonly tls?: TlsOptions;
+  readonly fetch?: Fetch;
+  readonly fetchOnce?: Fetch;
+  readonly webSocket?: OpenSocket | false;
+}
 
 /** The ways of a client to its nodes. */
 export interface Transport extends Fetches {
@@ -25,7 +35,7 @@ type RuntimeTransport = Omit<Transport, "fetchOnce" | "mayReach">;
  *
  * @throws {TypeError} if the token or the certificates cannot be used
  */
-export function transportOf(options: ConnectOptions): Transport {
+export function transportOf(options: TransportOptions): Transport {
   const token = options.token?.trim();
   if (token !== undefined && !/^[!-~]+$/.test(token)) {
     throw new TypeError(

@@ -1,12 +1,12 @@
 // Watches over HTTP: one line of JSON for each message.
 
 import { isFailureBody, isWatchMessage, parseJson } from "../wire/response_checks.ts";
-import { type Fetch, unrecognized } from "./attempt.ts";
+import type { Fetch } from "./http.ts";
+import { type AttemptFailure, unrecognized } from "./attempt.ts";
 import { classifyNetworkError } from "./network_failure.ts";
 import { httpRequestOf } from "../wire/operation.ts";
 import { sourceOf } from "../wire/response_source.ts";
-import type { AttemptFailure } from "../request/retry.ts";
-import type { WatchMessage } from "../watch/watch_event.ts";
+import type { WatchMessage } from "../wire/watch_message.ts";
 
 /** The end of a watch by a failure. */
 export class WatchBroken extends Error {

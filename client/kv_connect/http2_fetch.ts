@@ -1,10 +1,10 @@
 // A `fetch` with one HTTP/2 connection for each node, with or without TLS.
 
-import type { Fetch } from "../connection/attempt.ts";
+import type { Fetch } from "../connection/http.ts";
 import { bodyOf, type Incoming } from "../connection/node_transport.ts";
 import { ProxyBypass } from "../connection/proxy_bypass.ts";
 import { denoClientOf, type Runtime } from "../connection/transport.ts";
-import type { TlsOptions } from "../options.ts";
+import type { TlsOptions } from "../connection/tls_options.ts";
 
 /** A `fetch`, and the end of its connections. */
 export interface Http2Fetch {

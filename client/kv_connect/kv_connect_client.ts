@@ -6,7 +6,7 @@
  */
 
 import { isDatabaseName, OPERATIONS } from "@raftkv/core/api";
-import { type Fetch, httpSender } from "../connection/attempt.ts";
+import { type Fetch, httpSender } from "../connection/http.ts";
 import { Discovery } from "../nodes/discovery.ts";
 import { EndpointPicker } from "../nodes/endpoint_picker.ts";
 import { Limiter } from "../request/limiter.ts";
@@ -14,7 +14,7 @@ import { onAbort, RequestScope } from "../time/request_scope.ts";
 import type { Call } from "../wire/operation.ts";
 import { Requester } from "../request/requester.ts";
 import { hasShape, isStream } from "../wire/response_checks.ts";
-import { backoffMs } from "../request/retry.ts";
+import { backoffMs } from "../time/backoff.ts";
 import { systemTimers, type Timers } from "../time/timers.ts";
 import { transportOf } from "../connection/transport.ts";
 import { KvError } from "../kv_error.ts";
@@ -191,7 +191,7 @@ export class KvConnectClient implements AsyncDisposable {
       if (body !== null) {
         const stream = this.#discovery.streamScope(endpoint, signal);
         for await (const frame of framesOf(body, { signal: stream.signal, timers: this.timers })) {
-          if (this.#endpoints.isOfOtherStore(endpoint)) break;
+          if (this.#endpoints.stores.isOfOtherStore(endpoint)) break;
           this.#discovery.onStreaming(endpoint, { isAnnounced: false });
           failures = 0;
           yield frame;

@@ -1,7 +1,7 @@
 // Spreads watches over a bounded number of connections. Over HTTP/1.1 each watch takes a connection,
 // so only the first few use the client's usual `fetch`, and further ones share HTTP/2 connections.
 
-import type { Fetch } from "../connection/attempt.ts";
+import type { Fetch } from "../connection/http.ts";
 import { lookupGate } from "../connection/lookup_gate.ts";
 import { transportOf } from "../connection/transport.ts";
 import type { ConnectOptions } from "../options.ts";

@@ -13,7 +13,7 @@ import { KvError, withCause } from "../kv_error.ts";
 import type { LeaseContext } from "./lease.ts";
 import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
 import { RequestScope } from "../time/request_scope.ts";
-import { backoffMs } from "../request/retry.ts";
+import { backoffMs } from "../time/backoff.ts";
 import type { Entry } from "../txn/txn_operation.ts";
 import type { Value } from "../txn/value.ts";
 

@@ -3,7 +3,7 @@
 
 import type { Outcome } from "@raftkv/core/api";
 import { KvError } from "../kv_error.ts";
-import type { AttemptFailure } from "./retry.ts";
+import type { AttemptFailure } from "../connection/attempt.ts";
 
 interface FailedAttempt {
   readonly endpoint: string;

@@ -5,7 +5,15 @@ import type { Outcome } from "@raftkv/core/api";
 import { isOtherStore } from "@raftkv/core/identity/internal";
 import { SessionUse } from "@raftkv/core/session-use/internal";
 import { isStream } from "../wire/response_checks.ts";
-import { type AttemptResult, type SendRequest, unrecognized } from "../connection/attempt.ts";
+import {
+  type AttemptFailure,
+  type AttemptResult,
+  otherStore,
+  outcomeOf,
+  type RequestKind,
+  type SendRequest,
+  unrecognized,
+} from "../connection/attempt.ts";
 import type { Discovery } from "../nodes/discovery.ts";
 import { errorOf, FailedAttempts, timeoutOf } from "./failed_attempts.ts";
 import { copied, RawValue } from "../wire/raw_json.ts";
@@ -15,17 +23,8 @@ import { type Call, callOf, type OperationFields } from "../wire/operation.ts";
 import type { EndpointPicker } from "../nodes/endpoint_picker.ts";
 import { type LeaseRequestOptions, type RequestOptions, timeoutMsOf } from "../request_options.ts";
 import { RequestScope } from "../time/request_scope.ts";
-import {
-  type AttemptFailure,
-  attemptLimitMs,
-  decideRetry,
-  lastAttemptLimitMs,
-  otherStore,
-  outcomeOf,
-  type RequestKind,
-} from "./retry.ts";
+import { attemptLimitMs, decideRetry, lastAttemptLimitMs } from "./retry.ts";
 import { dateMsOf, type Timers } from "../time/timers.ts";
-import type { PendingWatch } from "../watch/watcher.ts";
 import { type SessionSequence, WriteSession } from "./write_session.ts";
 
 /** The options of a {@linkcode Requester}. */
@@ -42,6 +41,14 @@ export interface RequesterContext {
   readonly attemptStepMs?: number;
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
+}
+
+/** A watch that may not have started yet. */
+export interface PendingWatch {
+  /** Resolves when a node has accepted the watch, or the caller stops iterating. */
+  readonly begun: Promise<void>;
+  /** Makes it start at this revision, if no node has accepted it yet. */
+  startFrom(revision: number): void;
 }
 
 /**
@@ -209,7 +216,7 @@ export class Requester {
       for (const watch of this.#holds) watch.startFrom(this.#revision + 1);
       const response = await this.#repeat(scope, call, {
         key: () => ticket.idempotencyKey,
-        isOfFormerStore: () => ticket.generation !== endpoints.generation,
+        isOfFormerStore: () => ticket.generation !== endpoints.stores.generation,
         renew: async () => {
           this.#session.forget(ticket.session);
           ticket.release();
@@ -241,7 +248,7 @@ export class Requester {
   }
 
   async #openSession(scope: RequestScope): Promise<string> {
-    const onServed = () => this.#sessionGeneration = this.#context.endpoints.generation;
+    const onServed = () => this.#sessionGeneration = this.#context.endpoints.stores.generation;
     const { session } = await this.#repeat(scope, { ...callOf("openSession", {}), onServed });
     this.#sessionUse.confirm();
     return session;
@@ -298,7 +305,7 @@ export class Requester {
 
   async #attempt<T>(scope: RequestScope, call: Call<T>, history: History): Promise<Attempted<T>> {
     const { endpoints, discovery, send, attemptStepMs = Infinity } = this.#context;
-    if (endpoints.split !== null || endpoints.isDeserted) await discovery.recheck(scope);
+    if (endpoints.stores.split !== null || endpoints.isDeserted) await discovery.recheck(scope);
     this.#demandOneCluster(history.mayBeApplied ? "unknown" : "not_applied");
     const endpoint = endpoints.choose({ preference: call.prefer, avoid: history.endpoint });
     history.endpoint = endpoint;
@@ -313,13 +320,21 @@ export class Requester {
     let result: AttemptResult | undefined;
     try {
       const { request } = history;
-      const { store } = endpoints;
-      result = await send(endpoint, { operation: call, request, scope, limitMs, store });
+      const store = endpoints.stores.current;
+      const connectMsMax = attemptLimitMs(limitMs);
+      result = await send(endpoint, {
+        operation: call,
+        request,
+        scope,
+        limitMs,
+        connectMsMax,
+        store,
+      });
     } finally {
       this.#monitor.onEnded(endpoint, scope, { hasResponse: Boolean(result?.from) });
     }
     discovery.note(endpoint, result);
-    if (isOtherStore(endpoints.store, result.from ?? {})) return discarded(result);
+    if (isOtherStore(endpoints.stores.current, result.from ?? {})) return discarded(result);
     if (result.kind === "failure") {
       return history.slot ? { kind: "failure", failure: inSession(result.failure) } : result;
     }
@@ -334,7 +349,7 @@ export class Requester {
 
   /** Raises the highest revision, and forgets that of a former store. */
   #noteRevision(revision: number): void {
-    const { generation } = this.#context.endpoints;
+    const { generation } = this.#context.endpoints.stores;
     if (generation !== this.#revisionGeneration) this.#revision = 0;
     this.#revisionGeneration = generation;
     this.#revision = Math.max(this.#revision, revision);
@@ -345,10 +360,11 @@ export class Requester {
    * one.
    */
   #demandOneCluster(outcome: Outcome): void {
-    const { endpoints, endpoints: { split } } = this.#context;
+    const { endpoints } = this.#context;
+    const { split } = endpoints.stores;
     if (split === null) return;
     // The members of a restored cluster return one by one.
-    const retryable = endpoints.isSplitInDoubt;
+    const retryable = endpoints.stores.isSplitInDoubt;
     const detail = { code: "different_clusters", retryable, outcome } as const;
     throw new KvError(`The endpoints belong to different clusters: ${split}`, detail);
   }

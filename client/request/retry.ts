@@ -4,59 +4,14 @@
 // exists. The fate of a write depends on all its attempts: if the response to an earlier one was
 // lost, a later `not_applied` does not say that the write had no effect.
 
-import type { FailureCode, Outcome } from "@raftkv/core/api";
-
-/**
- * The kind of a request. A `write` has an idempotency key. An `idempotent_write` has none, because
- * it may be applied twice. An `admin` request changes the cluster, and must not be repeated if it
- * may have had an effect. Opening a session counts as a `read`, because an unused session does no
- * harm.
- */
-export type RequestKind = "read" | "write" | "idempotent_write" | "admin";
-
-/** The failure of an attempt. */
-export type AttemptFailure =
-  /** No connection was established, so the request was certainly not sent. */
-  | { readonly kind: "refused"; readonly message: string }
-  /** The connection broke, or no response came in time: the request may have been applied. */
-  | {
-    readonly kind: "lost";
-    readonly message: string;
-    /** The time for which the client waited, if no response came. */
-    readonly silentMs?: number;
-  }
-  /** The server responded with a failure. */
-  | {
-    readonly kind: "responded";
-    readonly code: FailureCode;
-    readonly message: string;
-    readonly retryable: boolean;
-    readonly outcome: Outcome;
-    /** Whether it may be the response to a second copy, after a first one that was applied. */
-    readonly mayBeSecondCopy?: true;
-  }
-  /** The response is not of RaftKV's API. */
-  | {
-    readonly kind: "unrecognized";
-    readonly message: string;
-    readonly status: number;
-    readonly mayBeSecondCopy?: true;
-  };
-
-/** Returns the failure of an attempt that got no response within its time. */
-export function silence(limitMs: number): AttemptFailure {
-  return {
-    kind: "lost",
-    message: `No response within ${Math.round(limitMs)} ms`,
-    silentMs: limitMs,
-  };
-}
-
-/** Returns the failure of an attempt at a node of another store. */
-export function otherStore(outcome: Outcome): AttemptFailure {
-  const message = "The node belongs to another store";
-  return { kind: outcome === "unknown" ? "lost" : "refused", message };
-}
+import type { Outcome } from "@raftkv/core/api";
+import {
+  type AttemptFailure,
+  lastCopyOutcomeOf,
+  outcomeOf,
+  type RequestKind,
+} from "../connection/attempt.ts";
+import { backoffMs } from "../time/backoff.ts";
 
 /** The state of a request after a failed attempt. */
 export interface RetryQuestion {
@@ -85,10 +40,6 @@ export type RetryDecision =
   /** Fail with a timeout and this outcome. */
   | { readonly kind: "timeout"; readonly outcome: Outcome };
 
-/** The bound of the first retry delay, which doubles with each attempt. */
-const BACKOFF_BASE_MS = 25;
-/** The greatest bound of a retry delay. */
-const BACKOFF_MAX_MS = 1_000;
 /** The shortest time for which a change risks a retry, unless that is a large share of its time. */
 const RETRY_MS_MIN = 100;
 const RETRY_SHARE_MAX = 1 / 10;
@@ -100,14 +51,6 @@ const ATTEMPT_MS_MIN = 1_000;
 const ATTEMPT_MS_MAX = 70_000;
 /** The time of an attempt of a request without a time limit: twice the length of an election. */
 const ATTEMPT_MS_ENDLESS = 5_000;
-
-/**
- * The statuses with which a proxy refuses a request before it forwards it. It may send 408 and 499 later,
- * and `raftkv proxy` sends 409 for an unknown outcome.
- */
-const UNFORWARDED: ReadonlySet<number> = new Set(
-  [400, 401, 403, 404, 405, 407, 411, 413, 414, 415, 421, 424, 426, 429, 431],
-);
 
 /** Decides the next step after a failed attempt. */
 export function decideRetry(question: RetryQuestion): RetryDecision {
@@ -124,29 +67,6 @@ export function decideRetry(question: RetryQuestion): RetryDecision {
     return { kind: "timeout", outcome: unknown ? "unknown" : "not_applied" };
   }
   return { kind: verdict, afterMs };
-}
-
-/** Returns what one failed attempt says about the fate of a write. */
-export function outcomeOf(failure: AttemptFailure): Outcome {
-  return "mayBeSecondCopy" in failure ? "unknown" : lastCopyOutcomeOf(failure);
-}
-
-function lastCopyOutcomeOf(failure: AttemptFailure): Outcome {
-  switch (failure.kind) {
-    case "refused":
-      return "not_applied";
-    case "lost":
-      return "unknown";
-    case "responded":
-      return failure.outcome;
-    case "unrecognized":
-      return UNFORWARDED.has(failure.status) ? "not_applied" : "unknown";
-  }
-}
-
-/** Returns a random delay up to a bound that doubles, so that retries of clients spread out. */
-export function backoffMs(attempts: number, random: number): number {
-  return random * Math.min(BACKOFF_MAX_MS, BACKOFF_BASE_MS * 2 ** (attempts - 1));
 }
 
 /** Returns the time limit of an attempt when the request has `remainingMs` left. */

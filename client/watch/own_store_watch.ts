@@ -27,9 +27,11 @@ export function ownStoreWatch(
         } else if (message.type === "events" && !hasEvents) {
           hasEvents = true;
           // A new store may have accepted the watch before it had an id.
-          if (!isAnnounced && endpoints.lacksStoreId(endpoint)) await discovery.check(endpoint);
+          if (!isAnnounced && endpoints.stores.lacksStoreId(endpoint)) {
+            await discovery.check(endpoint);
+          }
         }
-        if (endpoints.isOfOtherStore(endpoint)) return;
+        if (endpoints.stores.isOfOtherStore(endpoint)) return;
         discovery.onStreaming(endpoint, { isAnnounced });
         yield message;
       }

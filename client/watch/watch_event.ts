@@ -1,7 +1,6 @@
 // The options and events of a watch.
 
-import type { ResponseSource } from "../wire/response_source.ts";
-import type { Json, TypeOf } from "@raftkv/core/api";
+import type { Json } from "@raftkv/core/api";
 import type { Selection } from "../txn/selection.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
 
@@ -103,23 +102,3 @@ export interface WatchOptions extends Selection {
   /** Ends the watch, which then throws the signal's reason. */
   readonly signal?: AbortSignal;
 }
-
-/** A message of a node to a watch. */
-export type WatchMessage =
-  | {
-    readonly type: "opened";
-    readonly from: ResponseSource;
-    /** Whether the node announces each change of `from` on this connection. */
-    readonly isAnnounced: boolean;
-  }
-  | {
-    readonly type: "events";
-    readonly revision: number;
-    readonly events: readonly WatchMessageEvent[];
-  }
-  | TypeOf<"WatchBookmark | WatchCompacted">;
-
-/** An event in a message. */
-export type WatchMessageEvent =
-  | { readonly type: "put"; readonly kv: StoredEntry; readonly prevKv?: StoredEntry | null }
-  | { readonly type: "delete"; readonly key: string; readonly prevKv?: StoredEntry | null };

@@ -4,11 +4,14 @@
 import { KvError } from "../kv_error.ts";
 import type { EndpointPicker } from "../nodes/endpoint_picker.ts";
 import { RequestScope, TIMED_OUT } from "../time/request_scope.ts";
-import { backoffMs, silence } from "../request/retry.ts";
+import { backoffMs } from "../time/backoff.ts";
+import { silence } from "../connection/attempt.ts";
+import type { PendingWatch } from "../request/requester.ts";
 import { selectionFields } from "../txn/selection.ts";
 import type { Timers } from "../time/timers.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
-import type { WatchEvent, WatchMessage, WatchMessageEvent, WatchOptions } from "./watch_event.ts";
+import type { WatchEvent, WatchOptions } from "./watch_event.ts";
+import type { WatchMessage, WatchMessageEvent } from "../wire/watch_message.ts";
 import { type OpenWatch, WatchBroken, type WatchFields } from "../connection/watch_stream.ts";
 
 /** The options of a watcher. */
@@ -31,14 +34,6 @@ export interface WatcherContext {
   readonly latest?: { revision: number | undefined };
   /** Whether a bookmark follows the events of each revision. */
   readonly marksRevisions?: boolean;
-}
-
-/** A watch that may not have started yet. */
-export interface PendingWatch {
-  /** Resolves when a node has accepted the watch, or the caller stops iterating. */
-  readonly begun: Promise<void>;
-  /** Makes it start at this revision, if no node has accepted it yet. */
-  startFrom(revision: number): void;
 }
 
 /** The state of a selection. */
@@ -103,14 +98,14 @@ export async function* follow(
 ): AsyncGenerator<WatchEvent, void, undefined> {
   const { endpoints, timers, random, closed, left } = context;
   const scope = new RequestScope(timers, Infinity, [closed, left, options.signal]);
-  const position = positionOf(options, endpoints.generation);
+  const position = positionOf(options, endpoints.stores.generation);
   let attempts = 0;
   let resets = 0;
   let endpoint: string | undefined;
   try {
     for (;;) {
-      if (position.generation !== endpoints.generation) {
-        position.generation = endpoints.generation;
+      if (position.generation !== endpoints.stores.generation) {
+        position.generation = endpoints.stores.generation;
         // The revisions of one store mean nothing in another.
         position.isBehind ||= (position.next ?? context.latest?.revision) !== undefined;
         position.handled = { revision: 0, key: undefined };
@@ -119,7 +114,7 @@ export async function* follow(
         // Under load, a short history may be compacted again before each watch begins.
         if (resets > 0) await scope.sleep(backoffMs(resets, random()));
         const state = await listed(context, options);
-        if (state === null || position.generation !== endpoints.generation) {
+        if (state === null || position.generation !== endpoints.stores.generation) {
           await scope.sleep(backoffMs(++attempts, random()));
           continue;
         }
@@ -225,7 +220,7 @@ async function* connect(
         endpoints.onUnavailable(endpoint, { nodeId: null, leaderId: null });
         return;
       }
-      if (position.generation !== endpoints.generation) return;
+      if (position.generation !== endpoints.stores.generation) return;
       switch (message.type) {
         case "opened":
           break;

@@ -8,7 +8,7 @@ import {
   type Shape,
   type TypeOf,
 } from "@raftkv/core/api";
-import type { WatchMessage } from "../watch/watch_event.ts";
+import type { WatchMessage } from "./watch_message.ts";
 import { parseResponse } from "./raw_json.ts";
 
 /** Whether a parsed response is a `T`. */

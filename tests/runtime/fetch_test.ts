@@ -60,7 +60,9 @@ Deno.test("fetch sends a POST again when a reused connection breaks", async () =
   using client = server.client();
   await (await fetch(server.url, { method: "POST", body: "first", client })).bytes();
   await fetch(server.url, { method: "POST", body: "second", client }).catch(() => {});
-  assertFault(copies > 1, { "client/connection/sending_once.ts": "Deno needs no Blob as the body" });
+  assertFault(copies > 1, {
+    "client/connection/sending_once.ts": "Deno needs no Blob as the body",
+  });
 });
 
 Deno.test("fetch keeps an HTTP/2 connection whose server has never answered", async () => {

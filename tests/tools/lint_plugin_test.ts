@@ -51,6 +51,16 @@ Deno.test("layering forbids every other import", () => {
       "../http/app.ts",
       "server/auth may not import server/http, which comes after it",
     ],
+    [
+      "client/connection/a.ts",
+      "../request/a.ts",
+      "client/connection may not import client/request, which comes after it",
+    ],
+    [
+      "client/request/a.ts",
+      "../watch/a.ts",
+      "client/request may not import client/watch, which comes after it",
+    ],
     ["server/node/a.ts", "../new/a.ts", "server/new needs a place in SERVER_ORDER"],
     ["storage/a.ts", "@raftkv/server", 'storage may import core, not "@raftkv/server"'],
     ["server/a.ts", "@raftkv/cli", 'server may import core, storage, transport, not "@raftkv/cli"'],

@@ -54,6 +54,17 @@ const SERVER_ORDER: readonly string[] = [
   ...["etcd", "page", "http", "backups", "node", "backup_files.ts", "mod.ts", "internal.ts"],
 ];
 
+/** The lower parts of `client/`. Each imports only those before it, and the others import any. */
+const CLIENT_ORDER: readonly string[] = [
+  "kv_error.ts",
+  "request_options.ts",
+  "time",
+  "wire",
+  "connection",
+  "nodes",
+  "request",
+];
+
 /** Members that run in any JavaScript runtime, hence take no package and no `node:` module. */
 const SELF_CONTAINED: ReadonlySet<Member> = new Set<Member>(["core", "client"]);
 
@@ -92,7 +103,9 @@ function objection({ path, member, specifier }: Import): string | null {
     if (sourceFileOf(ROOT + target.slice(1)).member !== member) {
       return `A relative import stays inside its member: write @raftkv/…, not "${specifier}"`;
     }
-    return member === "server" ? orderObjection(path.split("/")[1]!, target.split("/")[2]!) : null;
+    const [from, to] = [path.split("/")[1]!, target.split("/")[2]!];
+    if (member === "client") return clientObjection(from, to);
+    return member === "server" ? serverObjection(from, to) : null;
   }
   if (!specifier.startsWith("@raftkv/")) {
     return SELF_CONTAINED.has(member)
@@ -109,7 +122,14 @@ function objection({ path, member, specifier }: Import): string | null {
   return `${member} may import ${choice}, not "${specifier}"`;
 }
 
-function orderObjection(from: string, to: string): string | null {
+function clientObjection(from: string, to: string): string | null {
+  const allowed = CLIENT_ORDER.slice(0, CLIENT_ORDER.indexOf(from) + 1);
+  return allowed.length === 0 || allowed.includes(to)
+    ? null
+    : `client/${from} may not import client/${to}, which comes after it`;
+}
+
+function serverObjection(from: string, to: string): string | null {
   const unknown = [from, to].find((part) => !SERVER_ORDER.includes(part));
   if (unknown !== undefined) return `server/${unknown} needs a place in SERVER_ORDER`;
   return SERVER_ORDER.indexOf(to) <= SERVER_ORDER.indexOf(from)

@@ -98,7 +98,7 @@ Deno.test("nodes of an earlier release, which name no cluster, are used like oth
   cache.onResponse(A, { nodeId: "n1", leaderId: "n2", clusterId: "c1" });
   assert(cache.onResponse(C, { nodeId: "n3", leaderId: "n2" }), "not upgraded yet");
   assert(!cache.onResponse(C, { nodeId: "n3", leaderId: "n2", clusterId: "c2" }));
-  assertEquals([cache.split, cache.choose(leaderFirst)], [null, B]);
+  assertEquals([cache.stores.split, cache.choose(leaderFirst)], [null, B]);
 });
 
 Deno.test("endpoints must be http or https URLs, and there must be one", () => {
@@ -124,9 +124,9 @@ Deno.test("two stores are described with their quorums, and with the node to sto
   picker.onResponse(B, { nodeId: "n1", leaderId: "n1", clusterId: "recovered" });
   const advice =
     `Only the store at ${B} has a quorum. If that has replaced the other, stop the node at ${A}.`;
-  assert(picker.split?.includes(advice), `${picker.split}`);
+  assert(picker.stores.split?.includes(advice), `${picker.stores.split}`);
   picker.onResponse(B, { nodeId: "n1", leaderId: null, clusterId: "recovered" });
-  assert(picker.split?.includes("Neither has a quorum"));
+  assert(picker.stores.split?.includes("Neither has a quorum"));
 });
 
 Deno.test("an empty node that waits to join does not count as the store that its URL had", () => {
@@ -137,9 +137,9 @@ Deno.test("an empty node that waits to join does not count as the store that its
   picker.onResponse(A, recovered);
   assert(picker.maybeChangeStore([{ url: A, source: recovered, lacksQuorum: false }]));
   picker.onResponse(B, { nodeId: null, leaderId: null });
-  assertEquals(picker.split, null);
+  assertEquals(picker.stores.split, null);
   picker.onResponse(B, lost);
-  assert(picker.split !== null);
+  assert(picker.stores.split !== null);
 });
 
 Deno.test("a client follows a recovery to a given endpoint that only its member list has named", () => {
@@ -148,6 +148,6 @@ Deno.test("a client follows a recovery to a given endpoint that only its member 
   picker.onResponse(A, { nodeId: "n1", leaderId: "n1", clusterId: "lost" });
   picker.learnMembers([{ id: "n1", url: A }, { id: "n2", url: B }], "n1");
   picker.onResponse(B, recovered);
-  assertEquals(picker.split, null);
+  assertEquals(picker.stores.split, null);
   assert(picker.maybeChangeStore([{ url: B, source: recovered, lacksQuorum: false }]));
 });

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { FailedAttempts } from "../../../client/request/failed_attempts.ts";
-import { type AttemptFailure, silence } from "../../../client/request/retry.ts";
+import { type AttemptFailure, silence } from "../../../client/connection/attempt.ts";
 
 function described(...attempts: (readonly [string, AttemptFailure])[]): string {
   const failures = new FailedAttempts();

@@ -1,12 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { type FailureCode, FAILURES } from "@raftkv/core/api";
-import {
-  type AttemptFailure,
-  attemptLimitMs,
-  backoffMs,
-  decideRetry,
-  type RequestKind,
-} from "../../../client/request/retry.ts";
+import type { AttemptFailure, RequestKind } from "../../../client/connection/attempt.ts";
+import { attemptLimitMs, decideRetry } from "../../../client/request/retry.ts";
+import { backoffMs } from "../../../client/time/backoff.ts";
 
 type Decided = ReturnType<typeof decideRetry>["kind"];
 

@@ -1,0 +1,95 @@
+// Finds out whether another store has replaced the client's, as after a restore.
+
+import { beganEmpty } from "@raftkv/core/identity/internal";
+import type { AttemptResult } from "../connection/attempt.ts";
+import { KvError } from "../kv_error.ts";
+import type { ResponseSource } from "../wire/response_source.ts";
+import type { EndpointPicker } from "./endpoint_picker.ts";
+import type { Questions } from "./questions.ts";
+import type { QuorumReport } from "./store_choice.ts";
+
+/** The options of a {@linkcode Succession}. */
+export interface SuccessionContext {
+  readonly endpoints: EndpointPicker;
+  readonly questions: Questions;
+  /** Aborted when the client is closed. */
+  readonly closed: AbortSignal;
+  /** Called when the client has changed its store. */
+  readonly onChanged: () => void;
+  /** Records what a node says of itself, and returns whether it belongs to the client's store. */
+  readonly onResponse: (endpoint: string, from: ResponseSource) => boolean;
+}
+
+/** Asks all nodes for their stores and quorums, one review at a time. */
+export class Succession {
+  readonly #context: SuccessionContext;
+  #review: Promise<void> | null = null;
+  #storeLost = new AbortController();
+
+  constructor(context: SuccessionContext) {
+    this.#context = context;
+  }
+
+  /** Aborted when the client next changes to a store that began empty, which reuses the ids of leases. */
+  get storeLost(): AbortSignal {
+    return this.#storeLost.signal;
+  }
+
+  /** Resolves when the present review has ended; null if there is none. */
+  get underWay(): Promise<void> | null {
+    return this.#review;
+  }
+
+  /** Starts a review, if another store has a member's URL. */
+  review(): void {
+    if (this.#review !== null || !this.#context.endpoints.stores.mayBeReplaced) return;
+    this.#review = this.#followSuccessor().finally(() => this.#review = null);
+  }
+
+  async #followSuccessor(): Promise<void> {
+    const { endpoints, closed, onChanged, onResponse } = this.#context;
+    const asked = new Set<string>();
+    const reports: QuorumReport[] = [];
+    // The responses may name further members.
+    for (let urls = endpoints.urls; urls.length > 0;) {
+      for (const url of urls) asked.add(url);
+      const round = await Promise.all(urls.map((url) => this.#reportOf(url)));
+      reports.push(...round.filter((report) => report !== null));
+      urls = endpoints.urls.filter((url) => !asked.has(url));
+    }
+    const former = endpoints.stores.current;
+    // The questions of a closed client end without a response.
+    if (closed.aborted || !endpoints.maybeChangeStore(reports)) return;
+    onChanged();
+    const served = reports.filter(({ url, source }) => onResponse(url, source));
+    // A node that is joining a restored store has no log yet, so one response is no proof.
+    if (served.every(({ source }) => beganEmpty(source, former))) this.#endLeases();
+  }
+
+  #endLeases(): void {
+    const lost = this.#storeLost;
+    this.#storeLost = new AbortController();
+    const detail = { code: "lease_not_found", retryable: false, outcome: "not_applied" } as const;
+    lost.abort(new KvError("The lease has ended with its store", detail));
+  }
+
+  /** Asks a node for its store, and one of the client's store for a linearizable read. */
+  async #reportOf(url: string): Promise<QuorumReport | null> {
+    const { endpoints, questions } = this.#context;
+    const { from = null } = await questions.ask(url, "health") ?? {};
+    if (from === null) return null;
+    const known = endpoints.stores.foreignSourceOf(url);
+    if (known !== undefined) return { url, source: known, lacksQuorum: false };
+    // A proxy responds for a node that is down, and a node that is starting has no store yet.
+    if (from.nodeId === null && !from.clusterId) return null;
+    const read = await questions.ask(url, "quorum");
+    return { url, source: from, lacksQuorum: read !== null && showsNoQuorum(read) };
+  }
+}
+
+/** Whether a linearizable read shows that its node has no quorum. A refusal of the caller does not. */
+function showsNoQuorum(read: AttemptResult): boolean {
+  if (read.kind === "success") return false;
+  const { failure } = read;
+  return failure.kind !== "responded" || (failure.retryable && failure.code !== "overloaded");
+}

@@ -1,0 +1,24 @@
+// The base URLs of nodes.
+
+/**
+ * Converts the text of an endpoint into a base URL without a trailing slash.
+ *
+ * @throws {TypeError} if it is not an http or https URL
+ */
+export function parseEndpoint(text: string): string {
+  const url = tryParseEndpoint(text);
+  if (url === null) {
+    throw new TypeError(
+      `Cannot use endpoint "${text}": It must be a URL such as http://localhost:8001`,
+    );
+  }
+  return url;
+}
+
+/** Does the same, and returns null for any other text. */
+export function tryParseEndpoint(text: string): string | null {
+  if (!URL.canParse(text)) return null;
+  const url = new URL(text);
+  if (url.protocol !== "http:" && url.protocol !== "https:") return null;
+  return (url.origin + url.pathname).replace(/([^/])\/+$/, "$1");
+}
