@@ -3,7 +3,7 @@
 
 import type { Timers } from "./timers.ts";
 
-/** The longest wait for DNS that does not count. A resolver loses five seconds to each dead name server. */
+/** The usual bound of the wait for DNS. A resolver loses five seconds to each dead name server. */
 export const LOOKUP_MS_MAX = 10_000;
 
 /** The timer looks at the lookup after each of so many parts of its limit. */
@@ -12,6 +12,8 @@ const PARTS = 4;
 /** An attempt and its limit. */
 export interface TimedDial {
   readonly limitMs: number;
+  /** The longest wait for DNS that does not count. */
+  readonly lookupMsMax: number;
   /** Whether the attempt still waits for DNS. */
   readonly isLookingUp: () => boolean;
   /** Called when the lookup alone has taken `limitMs`. The attempt goes on. */
@@ -24,13 +26,17 @@ export function setDialTimer(timers: Timers, dial: TimedDial): () => void {
   const partMs = dial.limitMs / PARTS;
   let lookupParts = 0;
   let countedParts = 0;
+  let isLookingUp = dial.isLookingUp();
   const onPartOver = () => {
-    const isExcused = lookupParts * partMs < LOOKUP_MS_MAX && dial.isLookingUp();
+    // A lookup may have ended at the very end of the part.
+    const wasLookingUp = isLookingUp;
+    isLookingUp = dial.isLookingUp();
+    const isExcused = (wasLookingUp || isLookingUp) && lookupParts * partMs < dial.lookupMsMax;
     if (isExcused) lookupParts++;
     else countedParts++;
     if (countedParts === PARTS) return dial.onTimeout();
     cancel = timers.setTimer(partMs, onPartOver);
-    if (isExcused && lookupParts === PARTS) dial.onSlowLookup?.();
+    if (isExcused && isLookingUp && lookupParts === PARTS) dial.onSlowLookup?.();
   };
   let cancel = timers.setTimer(partMs, onPartOver);
   return () => cancel();

@@ -1,6 +1,6 @@
 // The rounds in which a node introduces itself, and their sockets.
 
-import { setDialTimer } from "./dial_timer.ts";
+import { LOOKUP_MS_MAX, setDialTimer } from "./dial_timer.ts";
 import type { Handshake, HandshakeIo } from "./handshake_session.ts";
 import { acceptIntroduction, dialIntroduction, type IntroductionExchange } from "./introduction.ts";
 import type { LinkContext } from "./peer_link.ts";
@@ -86,6 +86,7 @@ export class Introducer {
     };
     const cancelTimer = setDialTimer(timers, {
       limitMs: limits.handshakeMsMax,
+      lookupMsMax: LOOKUP_MS_MAX,
       isLookingUp: () => socket.isLookingUp?.() ?? false,
       onTimeout: end,
     });

@@ -7,7 +7,7 @@ import { Backoff } from "./backoff.ts";
 import { Channel, type ChannelContext } from "./channel.ts";
 import type { Handshake, HandshakeResult } from "./handshake_session.ts";
 import type { ClosingSockets } from "./closing_sockets.ts";
-import { setDialTimer } from "./dial_timer.ts";
+import { LOOKUP_MS_MAX, setDialTimer } from "./dial_timer.ts";
 import { dialHandshake, type Identity } from "./handshake.ts";
 import { type LinkAction, type LinkEvent, type LinkPhase, stepLink } from "./link_state.ts";
 import { type DialPeer, type PeerSocket, peerUrlOf } from "./peer_socket.ts";
@@ -277,6 +277,7 @@ export class PeerLink {
     this.#cancelTimer();
     this.#cancelTimer = setDialTimer(timers, {
       limitMs,
+      lookupMsMax: LOOKUP_MS_MAX,
       isLookingUp,
       onSlowLookup: () => {
         this.#failure = { reason: slowLookup, refused: true };

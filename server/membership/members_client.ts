@@ -4,7 +4,12 @@ import type { FailureBody, MembersAnswer, MembersBody } from "@raftkv/core/api";
 import type { MemberList } from "@raftkv/core/internal";
 import type { Member, NodeId } from "@raftkv/core/raft";
 import type { RosterAnswer } from "@raftkv/core/replica";
-import { setDialTimer, type TimedDial, UnansweredLookupError } from "@raftkv/transport/internal";
+import {
+  LOOKUP_MS_MAX,
+  setDialTimer,
+  type TimedDial,
+  UnansweredLookupError,
+} from "@raftkv/transport/internal";
 import * as z from "zod";
 import { parseBaseUrl, parseNodeId } from "../config/cluster_list.ts";
 import { explainTlsFailure } from "../config/tls_failure.ts";
@@ -55,12 +60,20 @@ export interface MembersClientOptions {
 interface MembersRequest extends MembersClientOptions {
   /** The time for the answer. The wait for DNS does not count. */
   readonly timeoutMs: number;
+  /** The longest wait for DNS; `LOOKUP_MS_MAX` if not given. */
+  readonly lookupMsMax?: number;
   /** A shorter limit, after which the caller goes on. The request stays open for a late answer. */
   readonly patience?: Pick<TimedDial, "limitMs" | "onTimeout">;
   /** Whether the node may answer from its own state, without a leader. */
   readonly isStale?: boolean;
   readonly body?: MembersBody;
 }
+
+/**
+ * The option of a check that lets a node go on after silence. A member whose name is still being looked up
+ * has not been asked. The resolver ends each lookup by its own timeouts.
+ */
+export const UNTIL_LOOKED_UP = { lookupMsMax: Infinity } as const;
 
 /** Asks the node at a URL for the members, or for the change in `body`. */
 export async function askMembers(url: string, request: MembersRequest): Promise<MembersResult> {
@@ -85,27 +98,33 @@ export async function runAt(url: string, request: MembersRequest): Promise<RunAt
 
 async function send(
   memberUrl: string,
-  { host, timeoutMs, patience, credentials, signal, isStale = false, body }: MembersRequest,
+  request: MembersRequest,
   headers: Readonly<Record<string, string>>,
 ): Promise<{ readonly headers: Headers; readonly text: string } | { readonly reason: string }> {
+  const { host, timeoutMs, patience, credentials, signal, isStale = false, body } = request;
   const url = credentials?.secured(memberUrl) ?? memberUrl;
   const init = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
   const consistency = isStale ? "&consistency=stale" : "";
   const timeout = new AbortController();
   const ended = AbortSignal.any([signal, timeout.signal]);
   const timers = meshTimersOn(host.clock);
-  const isLookingUp = () => host.network.isLookingUp(ended);
+  const lookup = {
+    lookupMsMax: request.lookupMsMax ?? LOOKUP_MS_MAX,
+    isLookingUp: () => host.network.isLookingUp(ended),
+  };
   const limitMs = timeoutMs + TRANSFER_MS;
   using limits = new DisposableStack();
-  limits.defer(setDialTimer(timers, { limitMs, isLookingUp, onTimeout: () => timeout.abort() }));
-  if (patience !== undefined) limits.defer(setDialTimer(timers, { ...patience, isLookingUp }));
   try {
     const at = `${url}/cluster/members?timeout=${timeoutMs}ms${consistency}`;
-    const response = await host.network.fetch(at, {
+    const responding = host.network.fetch(at, {
       ...init,
       headers,
       signal: ended,
     }, credentials?.certificates ?? null);
+    // The timers must see the lookup that has just begun.
+    limits.defer(setDialTimer(timers, { ...lookup, limitMs, onTimeout: () => timeout.abort() }));
+    if (patience !== undefined) limits.defer(setDialTimer(timers, { ...lookup, ...patience }));
+    const response = await responding;
     return { headers: response.headers, text: await response.text() };
   } catch (error) {
     signal.throwIfAborted();
@@ -147,7 +166,7 @@ function listIn(response: MembersAnswer, headers: Headers): MemberList {
 }
 
 /** Added to the timeout of the request, for the response to arrive. */
-const TRANSFER_MS = 1_000;
+export const TRANSFER_MS = 1_000;
 
 function parseResult(text: string, headers: Headers): MembersResult {
   const from = parseNodeId(headers.get("raftkv-node") ?? "");

@@ -10,7 +10,7 @@ import { meshTimersOn, sleep } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
 import { seededRandom } from "../host/random.ts";
 import { introductionPauseMs } from "./introductions.ts";
-import { runAt } from "./members_client.ts";
+import { runAt, UNTIL_LOOKED_UP } from "./members_client.ts";
 
 /** An empty node that listens. */
 export interface OldPeersOptions {
@@ -74,7 +74,7 @@ export class OldPeers implements AsyncDisposable {
     const ended = AbortSignal.any([signal, this.#heard.signal]);
     try {
       // The peers must look this node up first. A request to its own URL takes about as long.
-      await runAt(node.url, { host, credentials, timeoutMs: 0, signal: ended });
+      await runAt(node.url, { host, credentials, ...UNTIL_LOOKED_UP, timeoutMs: 0, signal: ended });
       await sleep(host.clock, waitMs, ended);
     } catch (error) {
       if (!ended.aborted) throw error;

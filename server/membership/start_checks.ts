@@ -6,7 +6,13 @@ import { hasName, type Member, type RaftTiming } from "@raftkv/core/raft";
 import type { SecondStoreGuard } from "@raftkv/core/replica";
 import { sleep } from "../host/clock.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import { askMembers, askRoster, type MembersClientOptions, rosterIn } from "./members_client.ts";
+import {
+  askMembers,
+  askRoster,
+  type MembersClientOptions,
+  rosterIn,
+  UNTIL_LOOKED_UP,
+} from "./members_client.ts";
 import { LIST_ONLY_FOUNDS } from "./stop_errors.ts";
 
 /** A node that has just begun to run. */
@@ -18,7 +24,7 @@ interface CheckingNode extends MembersClientOptions {
 
 /**
  * Asks the listed members whether they have founded their cluster, if the node has run alone under
- * other settings. A silent member delays the verdict by 1.5 s.
+ * other settings. A silent member delays the verdict by 1.5 s, and by its lookup.
  */
 export async function checkListedCluster(
   own: ListedNode,
@@ -26,7 +32,8 @@ export async function checkListedCluster(
 ): Promise<Verdict> {
   const others = own.listed.members.filter(({ id }) => !hasName(own.nodeId, id));
   const surveys = await Promise.all((isInDoubt(own) ? others : []).map(async (member) => {
-    return { member, answer: await askRoster(member.url, { ...client, timeoutMs: LISTED_MS }) };
+    const request = { ...client, ...UNTIL_LOOKED_UP, timeoutMs: LISTED_MS };
+    return { member, answer: await askRoster(member.url, request) };
   }));
   return judge({ kind: "listed_cluster", own, surveys });
 }
@@ -63,6 +70,7 @@ export function askWhileEmpty(guard: SecondStoreGuard, node: CheckingNode): void
       // Every release answers a stale read, also without a leader.
       const result = await askMembers(url, {
         ...node,
+        ...UNTIL_LOOKED_UP,
         timeoutMs: ROSTER_MS,
         patience,
         isStale: true,

@@ -5,7 +5,8 @@ import type { TypeOf } from "@raftkv/core/api";
 import { VERSIONS } from "@raftkv/core/internal";
 import type { Command, CommandResult } from "@raftkv/core/kv";
 import type { NodeId, SnapshotMeta } from "@raftkv/core/raft";
-import { runAt } from "../membership/members_client.ts";
+import { LOOKUP_MS_MAX } from "@raftkv/transport/internal";
+import { runAt, TRANSFER_MS } from "../membership/members_client.ts";
 import {
   checkMembersFit,
   membershipFailureOf,
@@ -24,6 +25,9 @@ import type {
 import type { NodeService, NodeServiceOptions } from "./node_service.ts";
 import type { ReplicatedStore } from "./store_service.ts";
 
+/** The time in which a process must answer at its URL, once that is looked up. */
+const REACH_MS_MAX = 1_000;
+
 /** Administers a node with any state machine. */
 export class NodeAdmin<Result, Service extends NodeService<Result>> implements AdminService {
   protected readonly service: Service;
@@ -40,9 +44,12 @@ export class NodeAdmin<Result, Service extends NodeService<Result>> implements A
     this.#closed.abort(new ApiError("stopping"));
   }
 
-  async runAt(url: string, { timeoutMs }: TimeLimit): Promise<RunAtUrl> {
+  async runAt(url: string, limit: TimeLimit): Promise<RunAtUrl> {
     const { host, credentials } = this.#options;
-    return await runAt(url, { host, credentials, timeoutMs, signal: this.#closed.signal });
+    const { signal } = this.#closed;
+    const timeoutMs = Math.min(limit.timeoutMs, REACH_MS_MAX);
+    const lookupMsMax = Math.min(limit.timeoutMs - timeoutMs - TRANSFER_MS, LOOKUP_MS_MAX);
+    return await runAt(url, { host, credentials, timeoutMs, lookupMsMax, signal });
   }
 
   async changeMembership(

@@ -235,7 +235,7 @@ async function checkReached(
     readonly timeoutMs: number;
   },
 ): Promise<void> {
-  const found = await admin.runAt(url, { timeoutMs: Math.min(timeoutMs, REACH_MS_MAX) });
+  const found = await admin.runAt(url, { timeoutMs });
   const advice =
     "It may be a clone: to add it, start it with --join and its own URL as --advertise.";
   if ("reason" in found) {
@@ -245,8 +245,6 @@ async function checkReached(
   if (found.run === run) return;
   throw new ApiError("already_member", `Another process answers at ${url}. ${advice}`);
 }
-
-const REACH_MS_MAX = 1_000;
 
 /** Returns a change with ids in place of names. */
 function withIds(

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { setDialTimer } from "../../transport/dial_timer.ts";
+import { LOOKUP_MS_MAX, setDialTimer } from "../../transport/dial_timer.ts";
 import { VirtualNet } from "./virtual.ts";
 
 /** Returns the time at which a dial with a limit of 2 s is given up, after a lookup of this length. */
@@ -9,6 +9,7 @@ async function timeoutAfter(lookupMs: number): Promise<number> {
   let isOver = false;
   setDialTimer(timers, {
     limitMs: 2_000,
+    lookupMsMax: LOOKUP_MS_MAX,
     isLookingUp: () => passedMs < lookupMs,
     onTimeout: () => isOver = true,
   });
@@ -17,6 +18,6 @@ async function timeoutAfter(lookupMs: number): Promise<number> {
 }
 
 Deno.test("up to ten seconds of a lookup do not count against a dial", async () => {
-  const timeoutsMs = await Promise.all([0, 5_000, Infinity].map(timeoutAfter));
-  assertEquals(timeoutsMs, [2_000, 7_000, 12_000]);
+  const timeoutsMs = await Promise.all([0, 300, 5_300, Infinity].map(timeoutAfter));
+  assertEquals(timeoutsMs, [2_000, 2_500, 7_500, 12_000]);
 });

@@ -6,32 +6,34 @@ import { systemHost } from "../../../server/host/system_host.ts";
 import { askWhileEmpty } from "../../../server/membership/start_checks.ts";
 import { ManualClock } from "../../support/host.ts";
 
-Deno.test("an empty node waits for a silent member from the end of its lookup on", () => {
-  const clock = new ManualClock();
-  const members = ["n1", "n2"].map((id) => ({ id: id as NodeId, url: `http://${id}.test` }));
-  const passed: Input[] = [];
-  const guard = new SecondStoreGuard({
-    clusterId: "cluster",
-    incarnation: undefined,
-    replica: { id: members[0]!.id, members, configurationIndex: 0 as LogIndex },
-    push: (input) => passed.push(input),
-    onFenced() {},
+for (const lookupMs of [200, 5_200, 40_200]) {
+  Deno.test(`an empty node waits for a silent member from the end of a lookup of ${lookupMs} ms on`, () => {
+    const clock = new ManualClock();
+    const members = ["n1", "n2"].map((id) => ({ id: id as NodeId, url: `http://${id}.test` }));
+    const passed: Input[] = [];
+    const guard = new SecondStoreGuard({
+      clusterId: "cluster",
+      incarnation: undefined,
+      replica: { id: members[0]!.id, members, configurationIndex: 0 as LogIndex },
+      push: (input) => passed.push(input),
+      onFenced() {},
+    });
+    const network: Network = {
+      ...systemHost.network,
+      fetch: () => new Promise(() => {}),
+      isLookingUp: () => clock.nowMs() < lookupMs,
+    };
+    askWhileEmpty(guard, {
+      host: { ...systemHost, clock, network },
+      timing: DEFAULT_TIMING,
+      signal: new AbortController().signal,
+      onEvent() {},
+      onVerdict() {},
+    });
+    guard.onMessage({ kind: "tick" });
+    clock.advance(lookupMs + DEFAULT_TIMING.electionTimeoutMsMin);
+    assertEquals(passed, []);
+    clock.advance(250);
+    assertEquals(passed, [{ kind: "tick" }]);
   });
-  const network: Network = {
-    ...systemHost.network,
-    fetch: () => new Promise(() => {}),
-    isLookingUp: () => clock.nowMs() <= 5_000,
-  };
-  askWhileEmpty(guard, {
-    host: { ...systemHost, clock, network },
-    timing: DEFAULT_TIMING,
-    signal: new AbortController().signal,
-    onEvent() {},
-    onVerdict() {},
-  });
-  guard.onMessage({ kind: "tick" });
-  clock.advance(5_900);
-  assertEquals(passed, []);
-  clock.advance(100);
-  assertEquals(passed, [{ kind: "tick" }]);
-});
+}
