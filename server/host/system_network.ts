@@ -5,6 +5,8 @@ import { type IncomingConnection, type Network, type PortAddress, PortTakenError
 import { fetchPlain } from "./system_plain_fetch.ts";
 import { directWay } from "./system_proxy_bypass.ts";
 
+const REDIRECTS = [301, 302, 303, 307, 308];
+
 /** The network of this machine. */
 export const systemNetwork: Network = {
   listen(address) {
@@ -17,7 +19,11 @@ export const systemNetwork: Network = {
     };
   },
   async fetch(url, init, certificates) {
-    if (!hasTls(url)) return await fetchPlain(url, init);
+    if (!hasTls(url)) {
+      const response = await fetchPlain(url, init);
+      // A redirected request has had no effect. The runtime sends it again, and follows.
+      if (!REDIRECTS.includes(response.status)) return response;
+    }
     using way = directWay(url, certificates ?? undefined);
     const send = () => fetch(url, { ...init, ...way });
     const response = await systemLookups.accompany(addressOf(url), init.signal, send);

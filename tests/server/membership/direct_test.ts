@@ -30,3 +30,25 @@ Deno.test("nodes and commands use TLS for an https URL", async () => {
   ]);
   assertEquals(bytes, [TLS_HANDSHAKE, TLS_HANDSHAKE, TLS_HANDSHAKE]);
 });
+
+Deno.test("a request for the members follows a redirect of a plain server", async () => {
+  const error = { code: "no_leader", message: "", retryable: true, outcome: "not_applied" };
+  const bodies: string[] = [];
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    async (request) => {
+      if (new URL(request.url).pathname !== "/moved") {
+        return new Response(null, { status: 307, headers: { location: "/moved" } });
+      }
+      bodies.push(await request.text());
+      return Response.json({ error }, { status: 503 });
+    },
+  );
+  const { kind } = await askMembers(`http://127.0.0.1:${server.addr.port}`, {
+    host: systemHost,
+    timeoutMs: 60_000,
+    signal: new AbortController().signal,
+    body: { remove: ["n3"] },
+  });
+  assertEquals([kind, bodies], ["refused", ['{"remove":["n3"]}']]);
+});
