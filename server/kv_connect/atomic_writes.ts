@@ -163,8 +163,8 @@ export class AtomicWrites {
     try {
       for (;;) {
         try {
-          once ??= await this.#sessions.acquire();
           const limitMs = Math.min(timeoutMs, ATTEMPT_MS);
+          once ??= await this.#sessions.acquire(limitMs);
           const result = await this.#propose<TxnResponse>({ ...command, once }, caller, limitMs);
           this.#sessions.onApplied(once);
           return result;

@@ -1,6 +1,7 @@
 // The sessions in which a node numbers the writes of clients that have no request ids (thesis §6.3).
 
 import { LIMITS } from "@raftkv/core";
+import { ApiError } from "@raftkv/core/api";
 import type { SessionRef } from "@raftkv/core/kv";
 import { SessionUse } from "@raftkv/core/session-use/internal";
 import type { Clock } from "../host/host.ts";
@@ -25,8 +26,12 @@ export class SessionPool {
     this.#open = open;
   }
 
-  /** Returns an unused sequence. Opens a session if no other has room, and throws if that fails. */
-  async acquire(): Promise<SessionRef> {
+  /**
+   * Returns an unused sequence. Opens a session if no other has room, and throws if that fails.
+   *
+   * @param waitMsMax The longest wait for a session. One that opens later serves the next call.
+   */
+  async acquire(waitMsMax?: number): Promise<SessionRef> {
     for (const [id, { use }] of this.#sessions) if (use.isStale) this.#sessions.delete(id);
     for (;;) {
       for (const [id, session] of this.#sessions) {
@@ -36,13 +41,20 @@ export class SessionPool {
         session.pending.add(session.lastSequence = sequence);
         return { session: id, sequence };
       }
-      await (this.#opening ??= this.#open()
+      this.#opening ??= this.#open()
         .then((id) => {
           const use = new SessionUse(this.#clock);
           this.#sessions.set(id, { use, lastSequence: 0, pending: new Set() });
         })
-        .finally(() => this.#opening = null));
+        .finally(() => this.#opening = null);
+      await (waitMsMax === undefined ? this.#opening : this.#within(waitMsMax, this.#opening));
     }
+  }
+
+  async #within(waitMsMax: number, opening: Promise<unknown>): Promise<void> {
+    const { promise: expiry, reject } = Promise.withResolvers<never>();
+    const timer = this.#clock.setTimer(waitMsMax, () => reject(new ApiError("timeout")));
+    await Promise.race([opening, expiry]).finally(() => timer.cancel());
   }
 
   /** Notes that the store has applied a write of a session. */

@@ -1,6 +1,14 @@
 // Real nodes on virtual disks that are slow, or hang.
 
-import { assert, assertEquals, assertGreater, assertLess, assertMatch } from "@std/assert";
+import {
+  assert,
+  assertAlmostEquals,
+  assertEquals,
+  assertGreater,
+  assertLess,
+  assertMatch,
+  assertRejects,
+} from "@std/assert";
 import { connect } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
 import { ATOMIC_WRITE_OUTPUT, STATUS } from "@raftkv/core/kv-connect";
@@ -102,6 +110,17 @@ Deno.test("a write of Deno's own client gets its session while syncs take over t
     const init = { method: "POST", body: "" };
     const response = await operator.curl(leader!, 30_000).fetch("/deno/data/atomic_write", init);
     assertEquals(ATOMIC_WRITE_OUTPUT.decode(await response.bytes()).status, STATUS.success);
+  }, { ...USUAL_SIZES, joiners: 0 }));
+
+Deno.test("such a write waits for its session only within its timeout", () =>
+  withThreeNodes(async ({ leader, world }, { operator }) => {
+    leader!.drive.extraMs = Infinity;
+    const startMs = world.nowMs;
+    const init = { method: "POST", body: "" };
+    const write = async () =>
+      (await operator.curl(leader!, 500).fetch("/deno/data/atomic_write", init)).bytes();
+    await assertRejects(write);
+    assertAlmostEquals(world.nowMs - startMs, 500, 100);
   }, { ...USUAL_SIZES, joiners: 0 }));
 
 Deno.test("a member heals under writes while all syncs take 1.2 s", () =>
