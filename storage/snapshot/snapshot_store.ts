@@ -49,10 +49,18 @@ export class SnapshotStore {
     return needed?.meta.last.index ?? 0 as LogIndex;
   }
 
-  /** Publishes a snapshot durably, and removes all but the newest two. */
+  /**
+   * Publishes a snapshot durably, and removes all but the newest two.
+   *
+   * @param options Without `isGradual`, they are freed at once, which delays other syncs.
+   */
   publish(
     writer: SnapshotWriter,
-    { meta, logReaches }: { readonly meta: SnapshotMeta; readonly logReaches: boolean },
+    { meta, logReaches, isGradual = true }: {
+      readonly meta: SnapshotMeta;
+      readonly logReaches: boolean;
+      readonly isGradual?: boolean;
+    },
   ): Promise<void> {
     return this.#mutex.runExclusive(async () => {
       await writer.publish(meta.digest, logReaches);
@@ -60,7 +68,7 @@ export class SnapshotStore {
       const all = newestFirst([...others, { meta, headerBytes: writer.headerBytes }]);
       this.#kept = all.slice(0, KEPT_COUNT);
       for (const { meta } of all.slice(KEPT_COUNT)) {
-        await this.#directory.remove(snapshotName(meta.last.index), { isGradual: true });
+        await this.#directory.remove(snapshotName(meta.last.index), { isGradual });
       }
       if (all.length > KEPT_COUNT) await this.#directory.sync();
     });

@@ -1,4 +1,7 @@
 import { assert, assertEquals, assertLess } from "@std/assert";
+import type { NodeId } from "@raftkv/core/raft";
+import { openStore } from "@raftkv/storage";
+import { pointOf, stageAll, stateOf } from "../../storage/testing/fixtures.ts";
 import { SnapshotStore } from "../../storage/snapshot/snapshot_store.ts";
 import { denoVfs } from "../../storage/vfs/deno_vfs.ts";
 import type { Directory } from "../../storage/vfs/vfs.ts";
@@ -47,4 +50,30 @@ Deno.test("a snapshot that is removed while a chunk of it is read is gone, not c
   };
   const chunk = await store.read(older.last.index, { offsetBytes: SIZE_BYTES - 9, bytesMax: 9 });
   assert(chunk === null);
+});
+
+Deno.test("a saved snapshot frees the oldest one gradually, and an installed one at once", async () => {
+  using files = new TemporaryDirectory();
+  const open = (name: string) =>
+    openStore(`${files.path}/${name}`, { clusterId: "c", nodeId: name as NodeId });
+  const [store, sender] = [await open("n1"), await open("n2")];
+  const openSnapshot = (index: number) =>
+    Deno.open(`${files.path}/n1/${snapshotName(pointOf(index, 1).last.index)}`);
+  try {
+    for (const index of [1, 2]) {
+      await store.saveSnapshot(pointOf(index, 1), [new Uint8Array(SIZE_BYTES)]);
+    }
+    using first = await openSnapshot(1);
+    using second = await openSnapshot(2);
+    await store.saveSnapshot(pointOf(3, 1), [stateOf(3)]);
+    const meta = await sender.saveSnapshot(pointOf(4, 1), [stateOf(4)]);
+    await stageAll(store, { meta, state: stateOf(4) });
+    assert(await store.installSnapshot(meta));
+    const ends = [await first.stat(), await second.stat()].map((
+      { nlink, size },
+    ) => [nlink, size > SIZE_BYTES]);
+    assertEquals(ends, [[0, false], [0, true]]);
+  } finally {
+    await Promise.all([store.close(), sender.close()]);
+  }
 });
