@@ -2,7 +2,7 @@
 // and followers that store nothing. Heartbeats need no disk, so all nodes look well meanwhile.
 
 import type { HostJson } from "@raftkv/core/api";
-import type { LogIndex, NodeId, NodeStatus } from "@raftkv/core/raft";
+import type { LogIndex, Member, NodeId, NodeStatus } from "@raftkv/core/raft";
 import { Reminder } from "@raftkv/core/reminder/internal";
 import type { NodeEvent } from "./node_events.ts";
 
@@ -17,6 +17,7 @@ export interface PendingWork {
   /** The number of the oldest write that its disk has not finished; null if there is none. */
   readonly write: number | null;
   readonly status: Pick<NodeStatus, "role" | "commitIndex" | "lastIndex">;
+  readonly members: readonly Pick<Member, "id">[];
   /** The match index of each connected follower that lacks entries. */
   readonly followers: ReadonlyMap<NodeId, LogIndex>;
 }
@@ -52,7 +53,7 @@ export class Stalls {
   }
 
   /** Compares the pending work with that of the last call. */
-  review({ write, status, followers }: PendingWork, nowMs: number): void {
+  review({ write, status, members, followers }: PendingWork, nowMs: number): void {
     const time = { nowMs, passedMs: Math.min(nowMs - this.#reviewedMs, GAP_MS_MAX) };
     this.#reviewedMs = nowMs;
     const isLeader = status.role === "leader";
@@ -62,8 +63,11 @@ export class Stalls {
     for (const peer of followers.keys()) {
       if (!this.#followers.has(peer)) this.#followers.set(peer, this.#waitFor(peer));
     }
-    for (const [peer, wait] of this.#followers) wait.review(followers.get(peer) ?? null, time);
-    if (!isLeader) this.#followers.clear();
+    for (const [peer, wait] of this.#followers) {
+      wait.review(followers.get(peer) ?? null, time);
+      const mayLag = followers.has(peer) || (isLeader && members.some(({ id }) => id === peer));
+      if (!mayLag) this.#followers.delete(peer);
+    }
   }
 
   #waitFor(peer: NodeId): Wait {

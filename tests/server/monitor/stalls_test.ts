@@ -1,5 +1,5 @@
-import { assertEquals } from "@std/assert";
-import type { LogIndex } from "@raftkv/core/raft";
+import { assertEquals, assertLess } from "@std/assert";
+import type { LogIndex, NodeId } from "@raftkv/core/raft";
 import { describeReport, reportOf } from "../../../cli/commands/cluster/node_report.ts";
 import { Stalls } from "../../../server/monitor/stalls.ts";
 
@@ -13,7 +13,10 @@ function logOf(seconds: readonly number[], writeAt: (second: number) => number |
     lastIndex: 2 as LogIndex,
   } as const;
   for (const second of seconds) {
-    stalls.review({ write: writeAt(second), status, followers: new Map() }, 1_000 * second);
+    stalls.review(
+      { write: writeAt(second), status, members: [], followers: new Map() },
+      1_000 * second,
+    );
   }
   return lines;
 }
@@ -35,4 +38,21 @@ Deno.test("a disk that is always busy, or a process that was paused, is no stall
 Deno.test("a stall that lasts or repeats for an hour takes few lines", () => {
   assertEquals(logOf(AN_HOUR, () => 1).length, 9);
   assertEquals(logOf(AN_HOUR, (second) => Math.floor(second / 7)).length, 18);
+});
+
+Deno.test("a leader remembers the stalls of a follower only while that is a member", () => {
+  const id = "n2" as NodeId;
+  const index = 1 as LogIndex;
+  const status = { role: "leader", commitIndex: index, lastIndex: index } as const;
+  const reportsAmong = (members: readonly { id: NodeId }[]) => {
+    let count = 0;
+    const stalls = new Stalls(({ kind }) => count += Number(kind === "stalled"));
+    for (const second of AN_HOUR.slice(0, 70)) {
+      const followers = new Map(second % 7 === 6 ? [] : [[id, index]]);
+      stalls.review({ write: null, status, members, followers }, 1_000 * second);
+    }
+    return count;
+  };
+  assertLess(reportsAmong([{ id }]), 10);
+  assertEquals(reportsAmong([]), 10);
 });
