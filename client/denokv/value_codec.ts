@@ -1,5 +1,6 @@
 // Values in the three encodings of Deno KV.
 
+import { types } from "node:util";
 import { asFormat15 } from "@raftkv/core/deno-kv";
 import { ENCODING, type KvValue } from "@raftkv/core/kv-connect";
 import { isKvU64, KvU64 } from "./kv_u64.ts";
@@ -19,7 +20,7 @@ const VIEW_TYPES = "bBCwWdDhfFqQ?";
  * @throws {TypeError} if it has a part that cannot be cloned, such as a function
  */
 export function encodeValue(value: unknown): Encoded {
-  if (value instanceof Uint8Array) return { data: new Uint8Array(value), encoding: ENCODING.bytes };
+  if (types.isUint8Array(value)) return { data: new Uint8Array(value), encoding: ENCODING.bytes };
   if (!isKvU64(value)) return encodeV8(value);
   const data = new Uint8Array(8);
   new DataView(data.buffer).setBigUint64(0, value.value, true);

@@ -1,7 +1,7 @@
 // Converts values between programs and the store: JSON with all its digits, and bytes.
 
 import type { Json, KeyValueJson } from "@raftkv/core/api";
-import { jsonOf, numbersIn, rawOf, RawValue } from "../wire/raw_json.ts";
+import { isBytes, jsonOf, numbersIn, rawOf, RawValue } from "../wire/raw_json.ts";
 
 /** A value that can be stored: JSON or bytes. */
 export type Value = Json | Uint8Array;
@@ -31,7 +31,7 @@ export type ValueFields =
  * @throws {TypeError} if JSON cannot express it
  */
 export function valueFields(value: unknown, before?: RawValue): ValueFields {
-  if (value instanceof Uint8Array) return { value: base64Of(value), encoding: "base64" };
+  if (isBytes(value)) return { value: base64Of(value), encoding: "base64" };
   if (value instanceof RawValue) return rawFields(value);
   const seen = before === undefined ? undefined : JSON.parse(before.json);
   if (before?.encoding !== undefined) {

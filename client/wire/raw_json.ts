@@ -121,7 +121,31 @@ function fieldText(name: string, field: unknown): string {
 }
 
 /** Types that `JSON.stringify` would silently write as `{}`. */
-const NOT_JSON = [Map, Set, Promise, ArrayBuffer];
+const NOT_JSON: ReadonlySet<string> = new Set(
+  [
+    "Map",
+    "Set",
+    "WeakMap",
+    "WeakSet",
+    "Promise",
+    "ArrayBuffer",
+    "SharedArrayBuffer",
+    "DataView",
+    "Blob",
+    "File",
+    "ReadableStream",
+  ],
+);
+
+/** Returns the built-in type of a value. `instanceof` fails for one of another realm, as under jsdom. */
+function typeNameOf(value: unknown): string {
+  return Object.prototype.toString.call(value).slice("[object ".length, -1);
+}
+
+/** Whether a value is a `Uint8Array` of any realm. */
+export function isBytes(value: unknown): value is Uint8Array {
+  return ArrayBuffer.isView(value) && typeNameOf(value) === "Uint8Array";
+}
 
 /**
  * Returns the JSON text of a value, and whether `JSON.stringify` returns the same text.
@@ -150,7 +174,7 @@ export function jsonOf(
     if (isRaw && part.encoding !== undefined) throw notJson("bytes");
     if (known !== undefined) return mark + (exact.push(known) - 1);
     if (typeof part === "number" && !Number.isFinite(part)) throw notJson(part);
-    if (NOT_JSON.some((type) => part instanceof type)) throw notJson(part);
+    if (typeof part === "object" && NOT_JSON.has(typeNameOf(part))) throw notJson(part);
     return part;
   });
   return {
