@@ -8,7 +8,7 @@ import type { Timers } from "./time/timers.ts";
 import type { Kv } from "./kv.ts";
 import { KvError } from "./kv_error.ts";
 import type { PutOptions } from "./options.ts";
-import { timeoutMsOf } from "./request_options.ts";
+import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "./request_options.ts";
 import type { StoredEntry } from "./txn/txn_operation.ts";
 import type { Storable } from "./txn/value.ts";
 
@@ -29,8 +29,15 @@ type Change<T> = (found: StoredEntry | null) => Storable<T> | Promise<Storable<T
 
 /** The time for which an update keeps others from its key. Its callback may be waiting for one. */
 const TURN_MS_MAX = 1_000;
-/** Pauses stop growing after so many conflicts, so that a client that has lost often is not starved. */
+/** Pauses stop doubling after so many conflicts, so that a client that has lost often is not starved. */
 const CONFLICTS_COUNTED_MAX = 4;
+/**
+ * The contenders of a key queue up at the store, so the slowest try of an update measures their number.
+ * Their pauses spread over this multiple of it, which leaves most of them a turn without a rival.
+ */
+const CROWD_SPREAD = 6;
+/** The greatest share of the remaining time for one pause. With less, a crowd overloads the store in the end. */
+const PAUSE_SHARE_MAX = 0.6;
 
 /** The updates of one client. Those of one key take turns, since only one of them could succeed. */
 export class Updater {
@@ -65,15 +72,23 @@ export class Updater {
     const { store, random } = this.#context;
     const { ifRevision: _, ...others } = { ...options, timeoutMs: scope.timeoutMs };
     const keepsExpiry = options.ttl === undefined && options.lease === undefined;
+    let slowestMs = 0;
     for (let conflicts = 1;; conflicts++) {
+      const startMs = scope.elapsedMs;
       const found = await store.get(key, others);
+      const readMs = scope.elapsedMs - startMs;
       const expiry = keepsExpiry && found?.lease !== undefined ? { lease: found.lease } : {};
       const value = await change(found);
+      const sentMs = scope.elapsedMs;
       try {
         return await store.put<T>(key, value, { ...others, ...expiry, ifUnchanged: found });
       } catch (error) {
         const isOvertaken = error instanceof KvError && error.code === "precondition_failed";
-        const pauseMs = backoffMs(Math.min(conflicts, CONFLICTS_COUNTED_MAX), random());
+        slowestMs = Math.max(slowestMs, readMs + scope.elapsedMs - sentMs);
+        const leftMs = Math.min(scope.remainingMs, TIMEOUT_MS_DEFAULT);
+        const crowdMs = Math.min(CROWD_SPREAD * slowestMs, PAUSE_SHARE_MAX * leftMs);
+        const usualMs = backoffMs(Math.min(conflicts, CONFLICTS_COUNTED_MAX), 1);
+        const pauseMs = random() * Math.max(usualMs, crowdMs);
         if (!isOvertaken || pauseMs >= scope.remainingMs) throw error;
         await scope.sleep(pauseMs);
       }
