@@ -9,7 +9,6 @@ import type {
   ResponseOf,
 } from "@raftkv/core/api";
 import { hasShape } from "./wire/response_checks.ts";
-import { httpSender } from "./connection/http.ts";
 import { Claim, type ClaimOptions } from "./lease/claim.ts";
 import { ClaimStore } from "./lease/claim_store.ts";
 import { claim, firstOf, tryClaim, WITHDRAW_MS_MAX } from "./lease/mutex.ts";
@@ -45,8 +44,7 @@ import { entriesOf, stateOf } from "./watch/listing.ts";
 import { Requester } from "./request/requester.ts";
 import { type Selection, selectionFields } from "./txn/selection.ts";
 import type { StandardSchema } from "./collection/standard_schema.ts";
-import { SocketPool } from "./connection/socket_pool.ts";
-import { socketWatch } from "./connection/socket_watch.ts";
+import { Connections } from "./connection/connections.ts";
 import { systemTimers } from "./time/timers.ts";
 import { Txn } from "./txn/txn.ts";
 import {
@@ -68,7 +66,6 @@ import {
 } from "./watch/watcher.ts";
 import type { WatchEvent, WatchOptions } from "./watch/watch_event.ts";
 import { ownStoreWatch } from "./watch/own_store_watch.ts";
-import { httpWatch } from "./connection/watch_stream.ts";
 import { type Auth, authCalls } from "./auth.ts";
 import { transportOf } from "./connection/transport.ts";
 
@@ -83,7 +80,7 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
   readonly #claims: ClaimStore;
   readonly #updater: Updater;
   readonly #watching: WatcherContext;
-  readonly #pool: SocketPool | null;
+  readonly #connections: Connections;
   readonly #onClose: () => Promise<void>;
   #ended: Promise<void> | undefined;
 
@@ -96,33 +93,28 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
   private constructor(options: ConnectOptions) {
     const random = options.random ?? Math.random;
     const timers = options.timers ?? systemTimers;
-    const endpoints = new EndpointPicker(options.endpoints, random());
-    const { fetch, fetchOnce, webSocket: open, mayReach, close } = transportOf(options);
-    const http = httpSender({ fetch, fetchOnce });
-    const mayResend = fetchOnce === null;
-    const pool = open === false ? null : new SocketPool({
+    const endpoints = new EndpointPicker(options.endpoints, random);
+    const transport = transportOf(options);
+    const { mayReach } = transport;
+    this.#connections = new Connections(transport, {
       timers,
-      open,
-      fallback: http,
-      mayResend,
-      isChosen: !!options.webSocket,
+      random,
+      store: () => endpoints.stores.current,
       onAnnounced: (endpoint, from) => void this.#discovery.onResponse(endpoint, from),
     });
-    const send = pool?.send ?? http;
+    const { send, watch: openWatch } = this.#connections;
     const closed = this.#closing.signal;
     const timeoutMs = timeoutMsOf(options, TIMEOUT_MS_DEFAULT);
-    this.#pool = pool;
     this.#onClose = async () => {
-      close();
+      transport.close();
       await options.onClose?.();
     };
     const isLearning = options.discover !== false;
     this.#discovery = new Discovery({ send, timers, endpoints, closed, isLearning, mayReach });
-    const openWatch = pool === null ? httpWatch(fetch) : socketWatch(pool, httpWatch(fetch));
     this.#watching = {
       open: ownStoreWatch(openWatch, { endpoints, discovery: this.#discovery }),
       endpoints,
-      check: (endpoint) => this.#discovery.check(endpoint),
+      check: (endpoint) => this.#discovery.ping(endpoint),
       timers,
       random,
       closed,
@@ -145,7 +137,7 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
     this.auth = authCalls(this.#requester);
     this.#leases = new Leases({ ...context, requester: this.#requester, closed });
     const leases = this.#leases;
-    const hasSockets = pool !== null;
+    const hasSockets = transport.webSocket !== false;
     this.#claims = new ClaimStore({ kv: this, leases, places, timers, random, hasSockets });
   }
 
@@ -327,7 +319,7 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
   async #close(): Promise<void> {
     const reason = new DOMException("The client is closed", "AbortError");
     await this.#claims.places.releaseAfter(() => this.#closing.abort(reason));
-    await Promise.all([this.#discovery.settled(), this.#pool?.close()]);
+    await Promise.all([this.#discovery.settled(), this.#connections.close()]);
     await this.#onClose();
   }
 

@@ -5,7 +5,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import type { ConnectOptions } from "@raftkv/client";
-import { lookupGate } from "@raftkv/client/lookups/internal";
+import { type Lookups, systemLookups } from "@raftkv/client/lookups/internal";
 import { explainTlsFailure } from "@raftkv/server/credentials";
 import { type DirectWay, directWay, isLoopback } from "@raftkv/server/direct";
 import { saysRefused } from "../failures.ts";
@@ -26,11 +26,12 @@ export interface TransportHost extends ClientCredentials {
 /** Returns the options of the client that connect it to the nodes. */
 export function clientTransport(
   host: TransportHost,
-): Required<Pick<ConnectOptions, "fetch" | "fetchOnce" | "webSocket" | "onClose" | "token">> {
+): Required<Pick<ConnectOptions, "fetch" | "fetchOnce" | "webSocket" | "onClose" | "token">> & {
+  readonly lookups: Lookups;
+} {
   const connections = new DirectConnections(host.tls);
-  const fetchDirectly = lookupGate.guard((url, init) =>
-    fetch(url, { ...init, ...connections.to(url) })
-  );
+  const fetchDirectly = (url: string, init: RequestInit) =>
+    fetch(url, { ...init, ...connections.to(url) });
   const refusing = new Set<string>();
   const untrusted = new Set<string>();
   let hasResponse = false;
@@ -76,6 +77,7 @@ export function clientTransport(
     fetchOnce: (url, init) => send(url, { ...init, body: new Blob([init.body as BlobPart ?? ""]) }),
     webSocket: (url, protocol) =>
       new WebSocket(url, { protocols: [protocol], ...connections.to(url) }),
+    lookups: systemLookups,
     onClose: () => Promise.resolve(connections.close()),
   };
 }

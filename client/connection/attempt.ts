@@ -2,8 +2,7 @@
 
 import type { FailureCode, Outcome } from "@raftkv/core/api";
 import type { StoreIdentity } from "@raftkv/core/identity/internal";
-import type { RequestScope } from "../time/request_scope.ts";
-import type { OperationRequest } from "../wire/operation.ts";
+import { isTimed, type OperationRequest } from "../wire/operation.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
 
 /**
@@ -16,11 +15,12 @@ export type RequestKind = "read" | "write" | "idempotent_write" | "admin";
 
 /** The failure of an attempt. */
 export type AttemptFailure =
-  /** No connection was established, so the request was certainly not sent. */
-  | { readonly kind: "refused"; readonly message: string }
-  /** The connection broke, or no response came in time: the request may have been applied. */
+  /**
+   * `refused`: no connection was established, so the request was certainly not sent. `lost`: the connection
+   * broke or gave no response, so the request may have been applied.
+   */
   | {
-    readonly kind: "lost";
+    readonly kind: "refused" | "lost";
     readonly message: string;
     /** The time for which the client waited, if no response came. */
     readonly silentMs?: number;
@@ -43,13 +43,14 @@ export type AttemptFailure =
     readonly mayBeSecondCopy?: true;
   };
 
-/** Returns the failure of an attempt that got no response within its time. */
-export function silence(limitMs: number): AttemptFailure {
-  return {
-    kind: "lost",
-    message: `No response within ${Math.round(limitMs)} ms`,
-    silentMs: limitMs,
-  };
+/** Returns the failure of an attempt that has had no response for a time. */
+export function silence(silentMs: number): AttemptFailure {
+  return { kind: "lost", message: `No response within ${Math.round(silentMs)} ms`, silentMs };
+}
+
+/** Returns the result of an attempt that got no response. */
+export function noResponse(failure: AttemptFailure): AttemptResult {
+  return { kind: "failure", failure, from: null };
 }
 
 /** Returns the failure of an attempt at a node of another store. */
@@ -73,29 +74,41 @@ export type AttemptResult =
     readonly from: ResponseSource | null;
   };
 
-/**
- * The server's share of an attempt's time, so that it can respond before the client's timer ends.
- */
+/** The server's share of the remaining time, so that its response arrives before the client gives up. */
 const SERVER_SHARE = 0.9;
 /** The longest timeout that the server accepts. */
-const SERVER_MS_MAX = 60_000;
+export const SERVER_MS_MAX = 60_000;
 
-/** An operation to send, and the time limit of its response. */
+/** An operation to send to one endpoint. */
 export interface Attempt {
   readonly operation: OperationRequest;
   readonly request: RequestKind;
-  readonly scope: RequestScope;
-  readonly limitMs: number;
-  /** The longest wait for a sign that the node is up, if the attempt needs one before it is sent. */
-  readonly connectMsMax?: number;
+  /** Ends the attempt. An attempt has no time limit of its own. */
+  readonly signal: AbortSignal;
+  /** Returns the time that its request has left. */
+  readonly remainingMs: () => number;
   /** The store that it is meant for. A node of another store does not carry it out. */
   readonly store?: StoreIdentity;
+  /** The longest wait for a connection, after which it counts as refused; none if not given. */
+  readonly connectMsMax?: number;
+  /** Whether the client sends it on its own behalf, so that it keeps no connection open. */
+  readonly isBackground?: boolean;
+  /** Whether it needs only the source of a response, so that a ping on the socket may stand for it. */
+  readonly mayPing?: boolean;
+  /** Whether another attempt of its request waits in vain at this endpoint, so that it needs another connection. */
+  readonly isRepeat?: boolean;
+  /** Called if a socket carries it. The argument tells whether that has shown signs of life since. */
+  readonly onSocket?: (isHeard: () => boolean) => void;
 }
 
-/**
- * Sends an operation to one endpoint. Rejects only if the caller aborts the request, with its
- * reason.
- */
+/** The reasons for which a request ends one of its attempts and does not give up. */
+export const ENDINGS: Readonly<Record<"needless" | "overtaken" | "replaced", DOMException>> = {
+  needless: new DOMException("An earlier attempt has its response", "AbortError"),
+  overtaken: new DOMException("A later attempt has its response", "AbortError"),
+  replaced: new DOMException("Another attempt takes its place", "TimeoutError"),
+};
+
+/** Sends an operation to one endpoint. It does not reject when the attempt's signal is aborted. */
 export type SendRequest = (endpoint: string, attempt: Attempt) => Promise<AttemptResult>;
 
 /** Returns the failure of a response that is not of this API. */
@@ -106,9 +119,10 @@ export function unrecognized(status: number): AttemptFailure {
   return { kind: "unrecognized", status, message };
 }
 
-/** Returns the server's part of an attempt's time, in milliseconds. */
-export function serverMs(limitMs: number): number {
-  return Math.max(1, Math.min(SERVER_MS_MAX, Math.floor(limitMs * SERVER_SHARE)));
+/** Returns the time limit that the node is told, in milliseconds; undefined if it is told none. */
+export function serverMsOf({ operation, remainingMs }: Attempt): number | undefined {
+  const limitMs = Math.max(1, Math.min(SERVER_MS_MAX, Math.floor(remainingMs() * SERVER_SHARE)));
+  return isTimed(operation.op, limitMs) ? limitMs : undefined;
 }
 
 /**

@@ -2,19 +2,19 @@
 
 import { type OperationName, specOf } from "@raftkv/core/api";
 import { encodeAcceptedStore } from "@raftkv/core/identity/internal";
-import { TIMED_OUT } from "../time/request_scope.ts";
-import { httpRequestOf, isTimed } from "../wire/operation.ts";
-import { isFailureBody, parseJson } from "../wire/response_checks.ts";
+import { httpRequestOf } from "../wire/operation.ts";
+import { isFailureBody, isStream, parseJson } from "../wire/response_checks.ts";
 import { sourceOf } from "../wire/response_source.ts";
 import {
+  type Attempt,
   type AttemptFailure,
   type AttemptResult,
-  type SendRequest,
-  serverMs,
-  silence,
+  ENDINGS,
+  noResponse,
+  serverMsOf,
   unrecognized,
 } from "./attempt.ts";
-import { classifyNetworkError, UnansweredLookupError } from "./network_failure.ts";
+import { classifyNetworkError } from "./network_failure.ts";
 import { afterResending } from "./resending.ts";
 
 /** The part of `fetch` that the client uses; any implementation will do. */
@@ -28,66 +28,60 @@ export interface Fetches {
   readonly fetchOnce: Fetch | null;
 }
 
-/** Sends operations over HTTP. */
-export function httpSender({ fetch, fetchOnce }: Fetches): SendRequest {
-  const send = senderOn(fetch);
-  const sendChange = fetchOnce === null ? resendingSender(send) : senderOn(fetchOnce);
-  return (endpoint, attempt) => (attempt.request === "read" ? send : sendChange)(endpoint, attempt);
+/** A request over HTTP, with its response. */
+export interface Exchange {
+  /** Whether it may run to its end without its attempt, which keeps its connection for the next. */
+  readonly mayFinish: () => boolean;
+  /** Sends the request. It does not reject. */
+  readonly run: (connection: AbortController) => Promise<AttemptResult>;
 }
 
-/** Sends changes by a `fetch` that may send them twice. */
-function resendingSender(send: SendRequest): SendRequest {
-  return async (endpoint, attempt) => {
-    const { request, scope, limitMs } = attempt;
-    const endMs = scope.elapsedMs + limitMs;
-    if (request === "admin") {
-      // It gets no second attempt after a refused connection, so it goes only to a node that responds.
-      const operation = { op: "health", fields: {} } as const;
-      const probe = {
-        operation,
-        request: "read",
-        scope,
-        limitMs: attempt.connectMsMax ?? limitMs,
-      } as const;
-      const probed = await send(endpoint, probe);
-      if (probed.kind === "failure" && probed.from === null) {
-        return noResponse({ kind: "refused", message: probed.failure.message });
-      }
-      attempt = { ...attempt, limitMs: Math.max(1, endMs - scope.elapsedMs) };
-    }
-    const result = await send(endpoint, attempt);
-    if (result.kind === "success") return result;
-    const hasIdempotencyKey = request === "write";
-    return { ...result, failure: afterResending(result.failure, { hasIdempotencyKey }) };
+/** The longest body that is worth its transfer only to keep a connection. */
+const SPARE_BYTES_MAX = 65_536;
+
+/** Returns the exchange of an attempt. */
+export function exchangeOf(endpoint: string, attempt: Attempt, fetches: Fetches): Exchange {
+  const { operation, request, signal, store = {} } = attempt;
+  const serverMs = serverMsOf(attempt);
+  const fields = { ...operation.fields, timeout: serverMs && `${serverMs}ms` };
+  const { target, ...init } = httpRequestOf({ ...operation, fields });
+  const range = encodeAcceptedStore(store);
+  const headers = { ...init.headers };
+  if (range !== null) headers.accept += `, ${range}`;
+  const fetch = request === "read" ? fetches.fetch : fetches.fetchOnce ?? fetches.fetch;
+  const mayBeResent = request !== "read" && fetches.fetchOnce === null;
+  let isSmall = ((init.body as { length: number } | undefined)?.length ?? 0) <= SPARE_BYTES_MAX;
+  const send = async (connection: AbortController) => {
+    const response = await fetch(endpoint + target, {
+      ...init,
+      headers,
+      signal: connection.signal,
+    });
+    isSmall &&= Number(response.headers.get("content-length") ?? Infinity) <= SPARE_BYTES_MAX;
+    if (signal.aborted && !isSmall) connection.abort(signal.reason);
+    return await resultOf(response, operation.op);
+  };
+  return {
+    mayFinish() {
+      if (!isSmall || signal.reason === ENDINGS.replaced) return false;
+      // A change that its caller has given up should not be sent any later.
+      return request === "read" || signal.reason === ENDINGS.needless ||
+        signal.reason === ENDINGS.overtaken;
+    },
+    async run(connection) {
+      const result = await send(connection).catch((error) =>
+        noResponse(classifyNetworkError(error))
+      );
+      if (!mayBeResent || result.kind === "success") return result;
+      const hasIdempotencyKey = request === "write";
+      return { ...result, failure: afterResending(result.failure, { hasIdempotencyKey }) };
+    },
   };
 }
 
-function senderOn(fetch: Fetch): SendRequest {
-  return async (endpoint, { operation, scope, limitMs, store = {} }) => {
-    const { op, fields } = operation;
-    const timeout = isTimed(op, serverMs(limitMs)) ? `${serverMs(limitMs)}ms` : undefined;
-    const { target, ...init } = httpRequestOf({ ...operation, fields: { ...fields, timeout } });
-    const range = encodeAcceptedStore(store);
-    const headers = { ...init.headers };
-    if (range !== null) headers.accept += `, ${range}`;
-    try {
-      const result = await scope.limit(limitMs, async (signal) => {
-        try {
-          return await resultOf(await fetch(endpoint + target, { ...init, headers, signal }), op);
-        } catch (error) {
-          // It says more than that the time is over.
-          if (error instanceof UnansweredLookupError) {
-            return noResponse(classifyNetworkError(error));
-          }
-          throw error;
-        }
-      });
-      return result === TIMED_OUT ? noResponse(silence(limitMs)) : result;
-    } catch (error) {
-      scope.signal.throwIfAborted();
-      return noResponse(classifyNetworkError(error));
-    }
-  };
+/** Releases the connection of a result that nobody reads. */
+export function discard(result: AttemptResult): void {
+  if (result.kind === "success" && isStream(result.body)) result.body.cancel().catch(() => {});
 }
 
 /** Reads the response to an operation. */
@@ -114,8 +108,4 @@ async function contentOf(response: Response, type: string): Promise<unknown> {
   if (type === "text/plain") return await response.text();
   if (type === "application/x-protobuf") return new Uint8Array(await response.arrayBuffer());
   return response.body;
-}
-
-function noResponse(failure: AttemptFailure): AttemptResult {
-  return { kind: "failure", failure, from: null };
 }

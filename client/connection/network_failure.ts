@@ -7,38 +7,19 @@ import type { AttemptFailure } from "./attempt.ts";
 /** System calls of Node that run before a byte is sent. */
 const SYSCALLS_BEFORE_SENDING: readonly unknown[] = ["connect", "getaddrinfo"];
 
-/** The end of a request that was given up while a lookup of its host had no answer. */
-export class UnansweredLookupError extends Error {
-  override readonly name = "UnansweredLookupError";
-  /** Whether the request may have taken a proxy or an open connection. */
-  readonly mayBeSent: boolean;
-
-  constructor(host: string, { mayBeSent }: { readonly mayBeSent: boolean }) {
-    super(`DNS has not answered the lookup of ${host}`);
-    this.mayBeSent = mayBeSent;
-  }
-}
-
 /** Returns `refused` for a request that was certainly not sent, else `lost`. */
 export function classifyNetworkError(error: unknown): AttemptFailure {
   const message = describeNetworkError(error);
   return { kind: wasNotSent(error) ? "refused" : "lost", message };
 }
 
-/** Whether the `fetch` of Node has given up its connection, as it does after ten seconds. */
-export function isConnectTimeout(error: unknown): boolean {
-  const cause = causeOf(error);
-  return cause !== undefined && "code" in cause && cause.code === "UND_ERR_CONNECT_TIMEOUT";
-}
-
 function wasNotSent(error: unknown): boolean {
-  if (error instanceof UnansweredLookupError) return !error.mayBeSent;
   const cause = causeOf(error);
   // An older Deno has no cause, and the phase in the message.
   if (cause === undefined) return String(error).includes("client error (Connect)");
   // Deno (hyper) names the phase that failed, Node the system call or undici's own code.
   if (cause.message.includes("client error (Connect)")) return true;
-  if (isConnectTimeout(error)) return true;
+  if ("code" in cause && cause.code === "UND_ERR_CONNECT_TIMEOUT") return true;
   if ("syscall" in cause && SYSCALLS_BEFORE_SENDING.includes(cause.syscall)) return true;
   return cause instanceof AggregateError && cause.errors.length > 0 &&
     cause.errors.every((each) => wasNotSent({ cause: each }));

@@ -1,6 +1,8 @@
 // HTTPS with certificates of the program's own in Node, whose `fetch` takes none.
 
 import type { TlsOptions } from "./tls_options.ts";
+import type { Lookups } from "./lookups.ts";
+import { sharedLookups } from "./shared_lookups.ts";
 import type { Fetch } from "./http.ts";
 
 /** The parts of `node:https` in use. */
@@ -22,9 +24,15 @@ export interface Incoming extends AsyncIterable<Uint8Array> {
 export function nodeTransport(
   builtIn: (name: string) => unknown,
   tls: TlsOptions,
-): { readonly fetch: Fetch; readonly webSocket: false; readonly close: () => void } {
+): {
+  readonly fetch: Fetch;
+  readonly webSocket: false;
+  readonly lookups: Lookups;
+  readonly close: () => void;
+} {
   const https = builtIn("node:https") as Https;
-  const agent = new https.Agent({ ...tls, keepAlive: true });
+  const lookups = sharedLookups(builtIn);
+  const agent = new https.Agent({ ...tls, keepAlive: true, lookup: lookups.lookup });
   const fetch: Fetch = async (url, { method, headers, signal, body }) => {
     const incoming = await new Promise<Incoming>((resolve, reject) =>
       https.request(url, { method, headers, signal, agent }, resolve)
@@ -36,7 +44,7 @@ export function nodeTransport(
       headers: incoming.headers,
     });
   };
-  return { fetch, webSocket: false, close: () => agent.destroy() };
+  return { fetch, webSocket: false, lookups, close: () => agent.destroy() };
 }
 
 /** Returns the content of a stream of Node. */

@@ -41,7 +41,7 @@ export class ProxyBypass {
     const { Deno: deno } = globalThis as { readonly Deno?: Runtime };
     const hostname = url.hostname.replace(/[[\]]/g, "");
     try {
-      if (deno === undefined || !mayUseProxy(deno, hostname)) return null;
+      if (deno === undefined || mayUseProxy(url) === false) return null;
       // The runtime has no option for "no proxy". This one overrides the environment.
       const proxy = { transport: "tcp", hostname, port: Number(url.port) || 80 };
       return deno.createHttpClient({ ...this.#options, proxy });
@@ -52,10 +52,12 @@ export class ProxyBypass {
   }
 }
 
-/** Whether requests may go to a proxy. Deno also obeys variables that the program may not read. */
-function mayUseProxy({ env, permissions }: Runtime, hostname: string): boolean {
-  if (permissions.querySync({ name: "env" }).state !== "granted") return true;
+/** Whether Deno's requests for a URL may go to a proxy; null if the program may not read the variables. */
+export function mayUseProxy({ protocol, hostname }: URL): boolean | null {
+  const { env, permissions } = (globalThis as unknown as { readonly Deno: Runtime }).Deno;
+  if (permissions.querySync({ name: "env" }).state !== "granted") return null;
   const read = (name: string) => env.get(name) ?? env.get(name.toLowerCase()) ?? "";
-  const hasProxy = read("HTTP_PROXY") !== "" || read("ALL_PROXY") !== "";
-  return hasProxy && !read("NO_PROXY").split(",").includes(hostname);
+  const hasProxy = read(protocol === "https:" ? "HTTPS_PROXY" : "HTTP_PROXY") !== "" ||
+    read("ALL_PROXY") !== "";
+  return hasProxy && !read("NO_PROXY").split(",").includes(hostname.replace(/[[\]]/g, ""));
 }

@@ -45,8 +45,9 @@ export function afterResending(
   failure: AttemptFailure,
   { hasIdempotencyKey }: { readonly hasIdempotencyKey: boolean },
 ): AttemptFailure {
-  if (failure.kind === "lost") return failure;
-  if (failure.kind === "refused") return { kind: "lost", message: failure.message };
+  if (failure.kind !== "responded" && failure.kind !== "unrecognized") {
+    return { ...failure, kind: "lost" };
+  }
   const isShared = failure.kind === "responded" &&
     (BY_REQUEST.has(failure.code) || (hasIdempotencyKey && BY_STORE.has(failure.code)));
   return isShared ? failure : { ...failure, mayBeSecondCopy: true };

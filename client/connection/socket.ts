@@ -6,6 +6,7 @@ import { parseJson } from "../wire/response_checks.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
 import { messageText } from "../wire/raw_json.ts";
 import type { Timers } from "../time/timers.ts";
+import { SLOW_MS } from "./limits.ts";
 
 /** The part of `WebSocket` that the client uses. */
 export interface SocketLike {
@@ -43,49 +44,70 @@ export interface SocketContext {
   readonly timers: Timers;
   /** Called when a node announces a new leader, new members or the id of its store. */
   readonly onAnnounced: (endpoint: string, from: ResponseSource) => void;
+  /** Called when the socket has opened or ended, and when a message ends its silence. */
+  readonly onChange: () => void;
 }
 
 /** A connection to a node. */
 export class Socket {
-  /** Resolves to whether the connection was established and the node sent its `hello`. */
-  readonly opened: Promise<boolean>;
   /** Resolves when the connection is closed. */
   readonly closed: Promise<void>;
   readonly #timers: Timers;
+  readonly #onChange: () => void;
   readonly #socket: SocketLike;
   readonly #listeners = new Map<number, Listener>();
   readonly #watches = new Map<number, Listener>();
   #outgoing: string[] = [];
   #ids = 0;
   #isEnded = false;
+  #hasOpened = false;
   #heardMs: number;
+  /** The time since which the node owes a message; null if it owes none. */
+  #owedMs: number | null = null;
+  #askedMs: number | null;
+  #isDoubted = false;
   #from: ResponseSource = { nodeId: null, leaderId: null };
 
   /** Connects to the node at a base URL. */
-  constructor(endpoint: string, { open, timers, onAnnounced }: SocketContext) {
+  constructor(endpoint: string, { open, timers, onAnnounced, onChange }: SocketContext) {
     this.#timers = timers;
-    this.#heardMs = timers.nowMs();
+    this.#onChange = onChange;
+    this.#heardMs = this.#askedMs = timers.nowMs();
     const socket = open(endpoint.replace(/^http/, "ws") + OPERATIONS.webSocket.path, PROTOCOL);
     this.#socket = socket;
-    let resolveOpened: (isOpen: boolean) => void = () => {};
-    let resolveClosed: () => void = () => {};
-    this.opened = new Promise((resolve) => resolveOpened = resolve);
-    this.closed = new Promise((resolve) => resolveClosed = resolve);
     socket.addEventListener("message", ({ data }) => {
+      if (this.#isEnded) return;
       this.#heardMs = timers.nowMs();
       for (const message of messagesIn(data)) {
-        if (message["type"] === "hello") resolveOpened(true);
         this.#onMessage(message);
         if (message["type"] === "leader") onAnnounced(endpoint, this.#from);
       }
+      this.#onHeard();
     });
     // The close event follows every error.
     socket.addEventListener("error", () => {});
-    socket.addEventListener("close", () => {
-      this.#end();
-      resolveOpened(false);
-      resolveClosed();
+    this.closed = new Promise((resolve) => {
+      socket.addEventListener("close", () => {
+        this.#end();
+        resolve();
+      });
     });
+  }
+
+  /** Whether the node has sent its `hello`. */
+  get hasOpened(): boolean {
+    return this.#hasOpened;
+  }
+
+  /** Whether it is open, and not silent. */
+  get isReady(): boolean {
+    if (!this.#hasOpened || this.#isEnded || this.#isDoubted) return false;
+    return this.#askedMs === null || this.#timers.nowMs() - this.#askedMs < SLOW_MS;
+  }
+
+  /** The time of the dial or ping to which nothing has arrived; null if there is none. */
+  get askedMs(): number | null {
+    return this.#askedMs;
   }
 
   /** Whether the connection has ended. */
@@ -93,9 +115,9 @@ export class Socket {
     return this.#isEnded;
   }
 
-  /** Whether no request and no watch is pending. */
-  get isIdle(): boolean {
-    return this.#listeners.size === 0 && this.#watches.size === 0;
+  /** Whether it carries a watch. */
+  get hasWatches(): boolean {
+    return this.#watches.size > 0;
   }
 
   /** The node at the other end, its cluster and its leader. */
@@ -109,21 +131,22 @@ export class Socket {
   }
 
   /**
-   * Sends a request; `listener` is called with the response, or null.
+   * Sends a request. `listener` is called with the response, or null.
    *
    * @returns Its id, for {@linkcode Socket.forget}; null if it is too large or too deep for a frame,
    *   and was not sent.
    */
-  request(fields: Readonly<Record<string, unknown>>, listener: Listener): number | null {
+  request(fields: Readonly<Record<string, unknown>>, listener?: Listener): number | null {
     const id = this.#ids + 1;
     const text = messageText({ id, ...fields });
     if (text.length > FRAME_LENGTH_MAX || isTooDeep(text)) return null;
     this.#ids = id;
     if (this.#isEnded) {
-      listener(null);
+      listener?.(null);
       return id;
     }
-    this.#listeners.set(id, listener);
+    if (listener !== undefined) this.#listeners.set(id, listener);
+    this.#owedMs ??= this.#timers.nowMs();
     this.#outgoing.push(text);
     // Requests of the same turn of the event loop share a frame.
     if (this.#outgoing.length === 1) queueMicrotask(() => this.#flush());
@@ -141,9 +164,35 @@ export class Socket {
     this.#watches.delete(id);
   }
 
+  /** Pings a node that has been slow to respond. Its answer tells a slow request from a dead connection. */
+  maybePing(): void {
+    if (this.#owedMs !== null && this.#timers.nowMs() - this.#owedMs >= SLOW_MS) this.#ping();
+  }
+
+  /** Ends its watches, and counts as silent until the next message. */
+  doubt(): void {
+    this.#isDoubted = true;
+    this.#ping();
+    for (const listener of [...this.#watches.values()]) listener(null);
+  }
+
   close(): void {
     this.#end();
     this.#socket.close(1000);
+  }
+
+  #ping(): void {
+    if (this.#askedMs !== null) return;
+    this.#askedMs = this.#timers.nowMs();
+    this.request({ op: "ping" });
+  }
+
+  #onHeard(): void {
+    this.#owedMs = this.#listeners.size > 0 ? this.#heardMs : null;
+    if (this.#askedMs === null || !this.#hasOpened || this.#isEnded) return;
+    this.#askedMs = null;
+    this.#isDoubted = false;
+    this.#onChange();
   }
 
   #onMessage(message: SocketMessage): void {
@@ -154,6 +203,7 @@ export class Socket {
       this.#listeners.delete(id);
       listener?.(message);
     } else if (type === "hello" || type === "leader") {
+      this.#hasOpened ||= type === "hello";
       this.#from = {
         nodeId: textIn(message, "nodeId") ?? this.#from.nodeId,
         clusterId: textIn(message, "clusterId") ?? this.#from.clusterId ?? null,
@@ -181,6 +231,7 @@ export class Socket {
     this.#listeners.clear();
     this.#watches.clear();
     for (const listener of listeners) listener(null);
+    this.#onChange();
   }
 }
 

@@ -4,25 +4,16 @@ import { isFailure, isWatchMessage } from "../wire/response_checks.ts";
 import { unrecognized } from "./attempt.ts";
 import { LimitError } from "../time/request_scope.ts";
 import type { Socket, SocketMessage } from "./socket.ts";
-import type { SocketPool } from "./socket_pool.ts";
 import type { WatchMessage } from "../wire/watch_message.ts";
-import { type OpenWatch, WatchBroken, type WatchFields } from "./watch_stream.ts";
+import { WatchBroken, type WatchFields } from "./watch_stream.ts";
 
 /**
  * The greatest number of messages for a slow consumer; with more, the watch is opened again later.
  */
 const WAITING_MAX = 1_024;
 
-/** Opens watches over the sockets of a pool, or with `fallback` if there is no socket. */
-export function socketWatch(pool: SocketPool, fallback: OpenWatch): OpenWatch {
-  return async function* (endpoint, fields, signal) {
-    const socket = await pool.socketOf(endpoint, signal);
-    if (socket === null) yield* fallback(endpoint, fields, signal);
-    else yield* new SocketWatch(socket, fields, signal).messages();
-  };
-}
-
-class SocketWatch {
+/** A watch on an open socket. */
+export class SocketWatch {
   readonly #socket: Socket;
   readonly #waiting: (SocketMessage | null)[] = [];
   #wake: () => void = () => {};
@@ -89,9 +80,7 @@ class SocketWatch {
   #cancel(): void {
     if (this.#watch === null) return;
     this.#socket.forget(this.#watch);
-    if (!this.#socket.isEnded) {
-      this.#socket.request({ op: "cancel", watch: this.#watch }, () => {});
-    }
+    this.#socket.request({ op: "cancel", watch: this.#watch });
   }
 }
 

@@ -3,7 +3,7 @@
 import type { TlsOptions } from "./tls_options.ts";
 import type { OpenSocket } from "./socket.ts";
 import type { Fetch, Fetches } from "./http.ts";
-import { lookupGate } from "./lookup_gate.ts";
+import { type Lookups, systemLookups, UNKNOWN_LOOKUPS } from "./lookups.ts";
 import { nodeTransport } from "./node_transport.ts";
 import { ProxyBypass } from "./proxy_bypass.ts";
 import { sendingOnce } from "./sending_once.ts";
@@ -16,19 +16,24 @@ export interface TransportOptions {
   readonly fetch?: Fetch;
   readonly fetchOnce?: Fetch;
   readonly webSocket?: OpenSocket | false;
+  /** The lookups of a custom `fetch`. It is not published: only the command line gives it. */
+  readonly lookups?: Lookups;
 }
 
 /** The ways of a client to its nodes. */
 export interface Transport extends Fetches {
   /** False for HTTP only. */
   readonly webSocket: OpenSocket | false;
+  /** Whether the program has given `webSocket`. */
+  readonly isChosen: boolean;
+  readonly lookups: Lookups;
   /** Whether the program may connect to a URL without a prompt of its runtime. */
   readonly mayReach: (url: string) => boolean;
   /** Closes the connections that it keeps. */
   readonly close: () => void;
 }
 
-type RuntimeTransport = Omit<Transport, "fetchOnce" | "mayReach">;
+type RuntimeTransport = Omit<Transport, "fetchOnce" | "isChosen" | "mayReach">;
 
 /**
  * Returns the transport for a client's options.
@@ -46,13 +51,16 @@ export function transportOf(options: TransportOptions): Transport {
     throw new TypeError("Cannot use tls: A custom fetch must configure its own certificates");
   }
   const isCustom = options.fetch !== undefined;
+  const runtime = options.tls === undefined
+    ? defaultTransport(isCustom ? [] : options.endpoints)
+    : tlsTransport(options.tls);
   const base = {
-    ...options.tls === undefined
-      ? defaultTransport(isCustom ? [] : options.endpoints)
-      : tlsTransport(options.tls),
+    ...runtime,
+    isChosen: Boolean(options.webSocket),
+    lookups: isCustom ? options.lookups ?? UNKNOWN_LOOKUPS : runtime.lookups,
     mayReach: (url: string) => isCustom || isPermitted(url),
   };
-  const { fetch = lookupGate.guard(base.fetch) } = options;
+  const { fetch = base.fetch } = options;
   // A custom `fetch` must receive all requests.
   const { webSocket = !isCustom && base.webSocket } = options;
   const fetchOnce = options.fetchOnce ?? (isCustom ? null : sendingOnce(fetch));
@@ -119,6 +127,7 @@ function defaultTransport(endpoints: readonly string[]): RuntimeTransport {
     // Node 20 has no WebSocket. In workerd, one belongs to the request that has opened it.
     webSocket: typeof WebSocket !== "undefined" &&
       globalThis.navigator?.userAgent !== "Cloudflare-Workers" && openSocket,
+    lookups: systemLookups,
     close: () => {
       client?.close();
       bypass.close();
@@ -162,6 +171,7 @@ function tlsTransport(tls: TlsOptions): RuntimeTransport {
   return {
     fetch: (url, init) => globalThis.fetch(url, { ...init, client } as RequestInit),
     webSocket: (url, protocol) => new WebSocket(url, { protocols: [protocol], client } as never),
+    lookups: systemLookups,
     close: () => client.close(),
   };
 }

@@ -2,7 +2,8 @@
 
 import { isFailureBody, isWatchMessage, parseJson } from "../wire/response_checks.ts";
 import type { Fetch } from "./http.ts";
-import { type AttemptFailure, unrecognized } from "./attempt.ts";
+import { type AttemptFailure, type AttemptResult, noResponse, unrecognized } from "./attempt.ts";
+import type { HttpChannel } from "./http_channel.ts";
 import { classifyNetworkError } from "./network_failure.ts";
 import { httpRequestOf } from "../wire/operation.ts";
 import { sourceOf } from "../wire/response_source.ts";
@@ -32,30 +33,46 @@ export type OpenWatch = (
   signal: AbortSignal,
 ) => AsyncGenerator<WatchMessage, void, undefined>;
 
-/** Opens watches over HTTP. */
-export function httpWatch(fetch: Fetch): OpenWatch {
-  return async function* (endpoint, fields, signal) {
-    try {
-      const url = endpoint + httpRequestOf({ op: "watch", fields }).target;
-      const headers = { accept: "application/x-ndjson" };
-      const response = await fetch(url, { headers, signal });
-      const from = sourceOf(response.headers);
-      const opened = { type: "opened", from, isAnnounced: false } as const;
-      if (!response.ok || response.body === null) {
-        const refusal = await broken(response);
-        // The refusal of another store must not end the watch.
-        if (from.clusterId !== null) yield opened;
-        throw refusal;
+/** Yields the messages of a watch over HTTP. */
+export async function* httpWatch(
+  { channel, fetch, endpoint }: {
+    readonly channel: HttpChannel;
+    readonly fetch: Fetch;
+    readonly endpoint: string;
+  },
+  fields: WatchFields,
+  signal: AbortSignal,
+): AsyncGenerator<WatchMessage, void, undefined> {
+  const url = endpoint + httpRequestOf({ op: "watch", fields }).target;
+  const opening = await channel.send({
+    mayFinish: () => false,
+    async run(): Promise<AttemptResult> {
+      try {
+        const body = await fetch(url, { headers: { accept: "application/x-ndjson" }, signal });
+        return { kind: "success", body, status: body.status, from: sourceOf(body.headers) };
+      } catch (error) {
+        return noResponse(classifyNetworkError(error));
       }
-      yield opened;
-      for await (const line of linesOf(response.body, signal)) {
-        yield messageOf(line, response.status);
-      }
-    } catch (error) {
-      if (signal.aborted || error instanceof WatchBroken) throw error;
-      throw new WatchBroken(classifyNetworkError(error));
+    },
+  }, signal);
+  if (opening.kind === "failure") throw new WatchBroken(opening.failure);
+  const response = opening.body as Response;
+  const opened = { type: "opened", from: opening.from, isAnnounced: false } as const;
+  try {
+    if (!response.ok || response.body === null) {
+      const refusal = await broken(response);
+      // The refusal of another store must not end the watch.
+      if (opening.from.clusterId !== null) yield opened;
+      throw refusal;
     }
-  };
+    yield opened;
+    for await (const line of linesOf(response.body, signal)) {
+      yield messageOf(line, response.status);
+    }
+  } catch (error) {
+    if (signal.aborted || error instanceof WatchBroken) throw error;
+    throw new WatchBroken(classifyNetworkError(error));
+  }
 }
 
 async function broken(response: Response): Promise<WatchBroken> {

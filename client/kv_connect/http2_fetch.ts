@@ -3,6 +3,7 @@
 import type { Fetch } from "../connection/http.ts";
 import { bodyOf, type Incoming } from "../connection/node_transport.ts";
 import { ProxyBypass } from "../connection/proxy_bypass.ts";
+import { sharedLookups } from "../connection/shared_lookups.ts";
 import { denoClientOf, type Runtime } from "../connection/transport.ts";
 import type { TlsOptions } from "../connection/tls_options.ts";
 
@@ -35,8 +36,7 @@ interface Stream extends Pick<Incoming, "destroy" | typeof Symbol.asyncIterator>
 export function http2Fetch(tls: TlsOptions = {}): Http2Fetch | null {
   const { Deno: deno, process: node } = globalThis as Runtime;
   if (deno === undefined) {
-    const http2 = node?.getBuiltinModule?.("node:http2") as Http2 | undefined;
-    return http2 === undefined ? null : nodeFetch(http2, tls);
+    return node?.getBuiltinModule === undefined ? null : nodeFetch(node.getBuiltinModule, tls);
   }
   const versions = { http1: false, http2: true };
   const client = denoClientOf(deno, { ...tls, ...versions });
@@ -51,13 +51,15 @@ export function http2Fetch(tls: TlsOptions = {}): Http2Fetch | null {
   };
 }
 
-function nodeFetch(http2: Http2, tls: TlsOptions): Http2Fetch {
+function nodeFetch(builtIn: (name: string) => unknown, tls: TlsOptions): Http2Fetch {
+  const http2 = builtIn("node:http2") as Http2;
+  const { lookup } = sharedLookups(builtIn);
   const sessions = new Map<string, Session>();
   const sessionOf = (origin: string) => {
     const known = sessions.get(origin);
     if (known !== undefined && !known.closed && !known.destroyed) return known;
     // Each of its streams reports the error.
-    const session = http2.connect(origin, tls).on("error", () => {});
+    const session = http2.connect(origin, { ...tls, lookup }).on("error", () => {});
     sessions.set(origin, session);
     return session;
   };

@@ -6,7 +6,8 @@
  */
 
 import { isDatabaseName, OPERATIONS } from "@raftkv/core/api";
-import { type Fetch, httpSender } from "../connection/http.ts";
+import type { Fetch } from "../connection/http.ts";
+import { Connections } from "../connection/connections.ts";
 import { Discovery } from "../nodes/discovery.ts";
 import { EndpointPicker } from "../nodes/endpoint_picker.ts";
 import { Limiter } from "../request/limiter.ts";
@@ -17,6 +18,7 @@ import { hasShape, isStream } from "../wire/response_checks.ts";
 import { backoffMs } from "../time/backoff.ts";
 import { systemTimers, type Timers } from "../time/timers.ts";
 import { transportOf } from "../connection/transport.ts";
+import { isBytes } from "../wire/raw_json.ts";
 import { KvError } from "../kv_error.ts";
 import type { ConnectOptions } from "../options.ts";
 import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "../request_options.ts";
@@ -25,7 +27,7 @@ import { WatchLanes } from "./watch_lanes.ts";
 
 export { backoffMs, onAbort };
 
-/** The time after which a client leaves a node that hangs: about the length of an election. */
+/** The time after which a client also asks another node: about the length of an election. */
 const ATTEMPT_STEP_MS = 1_500;
 /** The number of reads, of writes and of opening watches in flight. Each may take a connection. */
 const IN_FLIGHT_MAX = 64;
@@ -60,10 +62,17 @@ export class KvConnectClient implements AsyncDisposable {
    */
   constructor(options: ConnectOptions) {
     const { random = Math.random, timers = systemTimers, discover: isLearning = true } = options;
-    const endpoints = new EndpointPicker(options.endpoints, random());
+    const endpoints = new EndpointPicker(options.endpoints, random);
     const timeoutMs = timeoutMsOf(options, TIMEOUT_MS_DEFAULT);
-    const { fetch, fetchOnce, mayReach, close } = transportOf(options);
-    const send = httpSender({ fetch, fetchOnce });
+    const transport = transportOf({ ...options, webSocket: false });
+    const { fetch, mayReach } = transport;
+    const connections = new Connections(transport, {
+      timers,
+      random,
+      store: () => endpoints.stores.current,
+      onAnnounced() {},
+    });
+    const { send } = connections;
     const shared = { send, timers, endpoints, closed: this.#closing.signal };
     const discovery = new Discovery({ ...shared, isLearning, mayReach });
     const context = { ...shared, random, discovery, timeoutMs, attemptStepMs: ATTEMPT_STEP_MS };
@@ -75,13 +84,13 @@ export class KvConnectClient implements AsyncDisposable {
     this.#discovery = discovery;
     this.#timeoutMs = timeoutMs;
     this.#requesterOn = (fetch) =>
-      new Requester({ ...context, send: httpSender({ fetch, fetchOnce }) });
+      new Requester({ ...context, send: (endpoint, attempt) => send(endpoint, attempt, fetch) });
     this.#requester = this.#requesterOn(fetch);
     this.#limiters = { reads: limiter(), writes: limiter(), watches: limiter() };
     this.#lanes = new WatchLanes(options, fetch);
     this.#release = async () => {
-      await discovery.settled();
-      close();
+      await Promise.all([discovery.settled(), connections.close()]);
+      transport.close();
       await options.onClose?.();
     };
   }
@@ -218,8 +227,4 @@ export function checkDatabaseName(name: string): void {
 
 function isMetadata(body: unknown): body is DatabaseMetadata {
   return hasShape(body, OPERATIONS.kvConnect.response);
-}
-
-function isBytes(body: unknown): body is Uint8Array {
-  return body instanceof Uint8Array;
 }

@@ -2,7 +2,6 @@
 // so only the first few use the client's usual `fetch`, and further ones share HTTP/2 connections.
 
 import type { Fetch } from "../connection/http.ts";
-import { lookupGate } from "../connection/lookup_gate.ts";
 import { transportOf } from "../connection/transport.ts";
 import type { ConnectOptions } from "../options.ts";
 import { http2Fetch } from "./http2_fetch.ts";
@@ -49,7 +48,7 @@ export class WatchLanes {
     // A custom `fetch` must receive all requests.
     const shared = custom === undefined ? http2Fetch(tls) : null;
     if (shared === null) return this.#usual;
-    const { fetch } = transportOf({ endpoints, token, fetch: lookupGate.guard(shared.fetch) });
+    const { fetch } = transportOf({ endpoints, token, fetch: shared.fetch });
     const lane: Lane = {
       // A proxy may speak only HTTP/1.1.
       fetch: (url, init) => fetch(url, init).catch(() => this.#usual.fetch(url, init)),

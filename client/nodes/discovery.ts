@@ -146,6 +146,8 @@ export class Discovery {
     const lastMs = lacksId ? this.#streamCheckMs : Math.max(this.#streamCheckMs, this.#heardMs);
     if (nowMs - lastMs < STREAM_CHECK_MS) return;
     this.#streamCheckMs = nowMs;
+    // A watch that must move chooses among the nodes that are known to be up.
+    if (endpoints.hasFailures) this.checkOthers();
     if (isAnnounced) this.#learnFrom(endpoint, null);
     else if (isLearning || lacksId) void this.check(endpoint);
   }
@@ -153,7 +155,9 @@ export class Discovery {
   /** Checks the endpoints that are new, or whose backoff is over. */
   checkOthers(): void {
     const { timers, endpoints } = this.#context;
-    for (const endpoint of endpoints.toTry(timers.nowMs())) void this.check(endpoint);
+    for (const endpoint of endpoints.toTry(timers.nowMs())) {
+      void (endpoints.stores.isOfOtherStore(endpoint) ? this.check(endpoint) : this.ping(endpoint));
+    }
     if (endpoints.unasked.length > 0) return;
     this.#patientUntilMs = null;
     for (const go of this.#waiting.splice(0)) go();
@@ -163,7 +167,7 @@ export class Discovery {
   async introduce(scope: RequestScope): Promise<void> {
     const { timers, endpoints } = this.#context;
     if (endpoints.unasked.length === 0) return;
-    for (const endpoint of endpoints.unasked) void this.check(endpoint);
+    for (const endpoint of endpoints.unasked) void this.ping(endpoint);
     this.#patientUntilMs ??= timers.nowMs() + INTRODUCTION_MS_MAX;
     const introduced = new Promise<void>((resolve) => this.#waiting.push(resolve));
     await scope.waitFor(
@@ -179,7 +183,17 @@ export class Discovery {
     await scope.waitFor(asked, Math.min(INTRODUCTION_MS_MAX, scope.remainingMs / 3));
   }
 
-  /** Asks an endpoint for its cluster and its leader. Resolves when it has responded or failed. */
+  /**
+   * Asks a node whether it is up, and for its store and leader. It uses the socket, if there is one.
+   *
+   * @returns Whether it has responded, as a member of the client's store.
+   */
+  async ping(endpoint: string): Promise<boolean> {
+    await this.#questions.ask(endpoint, "ping");
+    return this.#context.endpoints.responsiveUrls.includes(endpoint);
+  }
+
+  /** Does the same over HTTP. Unlike an open socket, that shows where a proxy leads now. */
   async check(endpoint: string): Promise<void> {
     await this.#questions.ask(endpoint, "health");
   }

@@ -8,6 +8,7 @@
 // - store_choice.ts says which endpoints belong to the client's store.
 
 import { isOtherStore } from "@raftkv/core/identity/internal";
+import { restMs } from "../time/backoff.ts";
 import { parseEndpoint, tryParseEndpoint } from "../wire/endpoint_url.ts";
 import type { Preference } from "../wire/operation.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
@@ -20,27 +21,25 @@ import {
 } from "./endpoint_table.ts";
 import { type QuorumReport, StoreChoice } from "./store_choice.ts";
 
-/** The first backoff of an endpoint that did not respond; it doubles up to the greatest. */
-const BACKOFF_MS_FIRST = 500;
-const BACKOFF_MS_MAX = 30_000;
-
 /** Records which endpoints respond, and which node is the leader. */
 export class EndpointPicker {
   readonly #table = new EndpointTable();
   readonly stores: StoreChoice = new StoreChoice(this.#table);
+  readonly #random: () => number;
   #leaderId: string | null = null;
   /** The index of the endpoint to use while no leader is known; changes when it fails. */
   #home: number;
 
   /**
    * @param urls At least one base URL.
-   * @param random A number in [0, 1): clients with the same list start at different nodes.
+   * @param random Returns numbers in [0, 1), so that clients with the same list spread over the nodes.
    * @throws {TypeError} if there is no URL, or one is not http or https
    */
-  constructor(urls: readonly string[], random: number) {
+  constructor(urls: readonly string[], random: () => number) {
     if (urls.length === 0) throw new TypeError("Cannot connect: No endpoint is given");
     for (const url of urls) this.#table.add(parseEndpoint(url), { isGiven: true });
-    this.#home = Math.floor(random * this.#table.all.length);
+    this.#random = random;
+    this.#home = Math.floor(random() * this.#table.all.length);
   }
 
   /** Whether every endpoint that could take a request belongs to another store, or bypasses a proxy. */
@@ -61,6 +60,11 @@ export class EndpointPicker {
   /** The base URLs that have responded, also to their last attempt. */
   get responsiveUrls(): readonly string[] {
     return this.#table.all.filter(hasResponded).filter(isResponsive).map(({ url }) => url);
+  }
+
+  /** Whether the last attempt at any endpoint has failed. */
+  get hasFailures(): boolean {
+    return !this.#table.all.every(isResponsive);
   }
 
   /** The leader that a node has named last, or null. */
@@ -89,16 +93,19 @@ export class EndpointPicker {
   /**
    * Returns the endpoint of the next attempt. It belongs to another store only if all do.
    *
-   * @param options `avoid`: the endpoint that has just failed; it is used only if there is no
-   *   other.
+   * @param options `avoid`: the endpoint that has just failed, and then those with an open attempt. If no
+   *   other is left, only the first is avoided.
    */
   choose(
-    { preference, avoid }: { readonly preference: Preference; readonly avoid?: string | undefined },
+    { preference, avoid = [] }: {
+      readonly preference: Preference;
+      readonly avoid?: readonly string[];
+    },
   ): string {
-    const inTurn = [...this.#table.all.slice(this.#home), ...this.#table.all.slice(0, this.#home)]
-      .filter((each) => this.#isUsable(each));
+    const inTurn = this.#inTurn().filter((each) => this.#isUsable(each));
     if (inTurn.length === 0) return this.#table.all.toSorted(byBackoff)[0]!.url;
-    const but = (each: Endpoint) => each.url !== avoid;
+    const hasOther = inTurn.some(({ url }) => !avoid.includes(url));
+    const but = ({ url }: Endpoint) => hasOther ? !avoid.includes(url) : url !== avoid[0];
     const responsive = inTurn.filter(isResponsive);
     const leader = this.#leader();
     if (
@@ -111,6 +118,25 @@ export class EndpointPicker {
     const known = inTurn.filter(hasResponded);
     const others = known.length > 0 ? known : inTurn;
     return (others.filter(but).sort(byBackoff)[0] ?? others[0])!.url;
+  }
+
+  /** Returns the endpoints that could take over from these. They include these only if no other can serve. */
+  alternativesTo(urls: readonly string[]): readonly string[] {
+    const usable = this.#table.all.filter((each) => this.#isUsable(each));
+    const others = usable.filter(({ url }) => !urls.includes(url));
+    const hasTaker = others.some((each) => isResponsive(each) && !this.lacksLeader(each.url));
+    return (hasTaker ? others : usable).map(({ url }) => url);
+  }
+
+  /** Whether a node has last said that it has no leader. */
+  lacksLeader(url: string): boolean {
+    const { nodeId = null, leaderId } = this.#table.find(url)?.source ?? {};
+    return nodeId !== null && leaderId === null;
+  }
+
+  /** Records that a node is alive and slow to serve a request: another one may be quicker. */
+  onSlow(url: string): void {
+    this.#moveHomeFrom(url);
   }
 
   /** Returns the endpoints to check in the background, so that no request waits for them. */
@@ -173,10 +199,9 @@ export class EndpointPicker {
   backOff(url: string, nowMs: number): void {
     const endpoint = this.#table.find(url);
     if (endpoint === undefined) return;
-    endpoint.backoffUntilMs = nowMs +
-      Math.min(BACKOFF_MS_MAX, BACKOFF_MS_FIRST * 2 ** endpoint.failures);
     if (endpoint === this.#leader()) this.#leaderId = null;
     endpoint.failures += 1;
+    endpoint.backoffUntilMs = nowMs + restMs(endpoint.failures, this.#random());
     this.#moveHomeFrom(url);
     this.#addMembers();
   }
@@ -233,9 +258,20 @@ export class EndpointPicker {
     return named.find((each) => hasResponded(each) && isResponsive(each)) ?? named[0];
   }
 
+  /** Moves to a random other node. With the next in the list, a rolling restart would gather all clients. */
   #moveHomeFrom(url: string): void {
-    if (this.#table.all[this.#home]?.url !== url) return;
-    this.#home = (this.#home + 1) % this.#table.all.length;
+    const [home, ...others] = this.#inTurn();
+    if (home?.url !== url) return;
+    const up = others.filter((each) => this.#isUsable(each) && isResponsive(each));
+    const choice = up.length > 0 ? up : others;
+    const next = choice[Math.floor(this.#random() * choice.length)] ?? home;
+    this.#home = this.#table.all.indexOf(next);
+  }
+
+  /** Returns all endpoints, beginning with the home. */
+  #inTurn(): readonly Endpoint[] {
+    const { all } = this.#table;
+    return [...all.slice(this.#home), ...all.slice(0, this.#home)];
   }
 }
 

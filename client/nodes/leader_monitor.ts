@@ -1,9 +1,8 @@
-// Ends the attempts that wait for a silent leader once the cluster has elected another one. A dead
-// host closes no connection, so they would otherwise wait until their time limit.
+// Tells the attempts that wait for a silent leader once the cluster has elected another one. A dead host
+// closes no connection, so they would otherwise wait for their whole share of the time.
 
 import type { Discovery } from "./discovery.ts";
 import type { EndpointPicker } from "./endpoint_picker.ts";
-import type { RequestScope } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
 
 /** The silence after which the other nodes are asked. They elect nobody sooner. */
@@ -18,11 +17,18 @@ export interface LeaderMonitorContext {
   readonly discovery: Discovery;
 }
 
+/** An attempt that another one may join. */
+export interface MonitoredAttempt {
+  readonly endpoint: string;
+  /** Called when another node names a new leader. */
+  readonly onLeaderReplaced: () => void;
+}
+
 /** The attempts that wait for one leader. */
 interface Waiting {
   readonly endpoint: string;
   readonly leaderId: string;
-  readonly scopes: Set<RequestScope>;
+  readonly attempts: Set<MonitoredAttempt>;
   /** The time of its last response, or of the first attempt. */
   heardMs: number;
   cancel?: () => void;
@@ -38,25 +44,27 @@ export class LeaderMonitor {
   }
 
   /** Records the start of an attempt that may be repeated. */
-  onSent(endpoint: string, scope: RequestScope): void {
+  onSent(attempt: MonitoredAttempt): void {
+    const { endpoint } = attempt;
     const { timers, endpoints: { leaderId, leaderUrl } } = this.#context;
     if (leaderId === null || endpoint !== leaderUrl) return;
     let waiting = this.#waiting.get(endpoint);
     if (waiting === undefined) {
-      waiting = { endpoint, leaderId, scopes: new Set(), heardMs: timers.nowMs() };
+      waiting = { endpoint, leaderId, attempts: new Set(), heardMs: timers.nowMs() };
       this.#waiting.set(endpoint, waiting);
       this.#check(waiting);
     }
-    waiting.scopes.add(scope);
+    waiting.attempts.add(attempt);
   }
 
-  /** Records the end of an attempt. */
-  onEnded(endpoint: string, scope: RequestScope, { hasResponse }: { hasResponse: boolean }): void {
+  /** Records that an attempt has ended, or needs no news of the leader any more. */
+  onEnded(attempt: MonitoredAttempt, { hasResponse }: { hasResponse: boolean }): void {
+    const { endpoint } = attempt;
     const waiting = this.#waiting.get(endpoint);
     if (waiting === undefined) return;
     if (hasResponse) waiting.heardMs = this.#context.timers.nowMs();
-    waiting.scopes.delete(scope);
-    if (waiting.scopes.size > 0) return;
+    waiting.attempts.delete(attempt);
+    if (waiting.attempts.size > 0) return;
     waiting.cancel?.();
     this.#waiting.delete(endpoint);
   }
@@ -66,16 +74,16 @@ export class LeaderMonitor {
     const silenceMs = timers.nowMs() - waiting.heardMs;
     const isSilent = silenceMs >= SILENCE_MS_MIN;
     const nextMs = isSilent ? silenceMs * SILENCE_GROWTH : SILENCE_MS_MIN;
-    waiting.cancel = timers.after(nextMs - silenceMs, () => this.#check(waiting));
+    waiting.cancel = timers.after(Math.ceil(nextMs - silenceMs), () => this.#check(waiting));
     if (isSilent) this.#askOthers(waiting);
   }
 
-  #askOthers({ endpoint, leaderId, scopes }: Waiting): void {
+  #askOthers({ endpoint, leaderId, attempts }: Waiting): void {
     const { endpoints, discovery } = this.#context;
     for (const other of endpoints.responsiveUrls.filter((url) => url !== endpoint)) {
-      void discovery.check(other).then(() => {
+      void discovery.ping(other).then(() => {
         const isReplaced = endpoints.leaderId !== null && endpoints.leaderId !== leaderId;
-        if (isReplaced) scopes.forEach((scope) => scope.endLimit());
+        if (isReplaced) attempts.forEach((attempt) => attempt.onLeaderReplaced());
       });
     }
   }

@@ -1,19 +1,19 @@
 // The requests that a client sends to a node on its own behalf.
 
-import type { AttemptResult, SendRequest } from "../connection/attempt.ts";
-import { RequestScope } from "../time/request_scope.ts";
+import type { Attempt, AttemptResult, SendRequest } from "../connection/attempt.ts";
+import { PATIENCE_MS } from "../connection/limits.ts";
+import { RequestScope, TIMED_OUT } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
-import type { OperationRequest } from "../wire/operation.ts";
-
-/** The time limit of a question. It covers an election, and a status while a member is down. */
-const QUESTION_MS_MAX = 3_000;
 
 const QUESTIONS = {
-  health: { op: "health", fields: {} },
-  status: { op: "status", fields: {} },
-  members: { op: "members", fields: { consistency: "stale" } },
-  quorum: { op: "members", fields: {} },
-} as const satisfies Record<string, OperationRequest>;
+  health: { operation: { op: "health", fields: {} } },
+  ping: { operation: { op: "health", fields: {} }, mayPing: true },
+  status: { operation: { op: "status", fields: {} } },
+  members: { operation: { op: "members", fields: { consistency: "stale" } } },
+  quorum: { operation: { op: "members", fields: {} } },
+} as const satisfies Record<string, Question>;
+
+type Question = Pick<Attempt, "operation" | "mayPing">;
 
 /** The options of {@linkcode Questions}. */
 export interface QuestionsContext {
@@ -39,7 +39,9 @@ export class Questions {
     const asking = this.underWay(endpoint, question) ??
       this.#send(endpoint, QUESTIONS[question]).then((result) => {
         this.#underWay.delete(`${question} ${endpoint}`);
-        if (result !== null && question === "health") this.#context.onHealth(endpoint, result);
+        if (result !== null && QUESTIONS[question].operation.op === "health") {
+          this.#context.onHealth(endpoint, result);
+        }
         return result;
       });
     this.#underWay.set(`${question} ${endpoint}`, asking);
@@ -59,12 +61,18 @@ export class Questions {
     await Promise.all(this.#underWay.values());
   }
 
-  async #send(endpoint: string, operation: OperationRequest): Promise<AttemptResult | null> {
+  async #send(endpoint: string, question: Question): Promise<AttemptResult | null> {
     const { send, timers, closed } = this.#context;
     if (closed.aborted) return null;
-    const scope = new RequestScope(timers, QUESTION_MS_MAX, [closed]);
+    const scope = new RequestScope(timers, PATIENCE_MS, [closed]);
     try {
-      return await send(endpoint, { operation, request: "read", scope, limitMs: QUESTION_MS_MAX });
+      const remainingMs = () => scope.remainingMs;
+      const attempt = { ...question, request: "read", remainingMs, isBackground: true } as const;
+      const result = await scope.limit(
+        PATIENCE_MS,
+        (signal) => send(endpoint, { ...attempt, signal }),
+      );
+      return result === TIMED_OUT ? null : result;
     } catch {
       // The client was closed.
       return null;

@@ -3,6 +3,7 @@
 
 import type { Outcome } from "@raftkv/core/api";
 import { KvError } from "../kv_error.ts";
+import type { StoreChoice } from "../nodes/store_choice.ts";
 import type { AttemptFailure } from "../connection/attempt.ts";
 
 interface FailedAttempt {
@@ -24,7 +25,7 @@ export class FailedAttempts {
   /** Records the failure of the next attempt. */
   add(endpoint: string, failure: AttemptFailure): void {
     const attempt = { endpoint, failure };
-    const silentMs = failure.kind === "lost" ? failure.silentMs : undefined;
+    const silentMs = "silentMs" in failure ? failure.silentMs : undefined;
     if (silentMs !== undefined && silentMs < SILENT_MS_MIN && this.#last !== undefined) return;
     this.#last = attempt;
     this.#silent = this.#silent.filter((each) => each !== endpoint);
@@ -70,9 +71,16 @@ export function timeoutOf(
 ): KvError {
   const tries = attempts === 1 ? "one attempt" : `${attempts} attempts`;
   return new KvError(
-    `Gave up after ${timeoutMs} ms and ${tries}, ${failures.describe()}`,
+    `Gave up after ${Math.round(timeoutMs)} ms and ${tries}, ${failures.describe()}`,
     { code: "timeout", retryable: true, outcome },
   );
+}
+
+/** Returns the error of a request whose endpoints belong to different clusters. */
+export function splitErrorOf({ split, isSplitInDoubt }: StoreChoice, outcome: Outcome): KvError {
+  // The members of a restored cluster return one by one.
+  const detail = { code: "different_clusters", retryable: isSplitInDoubt, outcome } as const;
+  return new KvError(`The endpoints belong to different clusters: ${split}`, detail);
 }
 
 /** Whether a failure says at least as much as an earlier one. A node's reason holds while the node is up. */

@@ -10,6 +10,7 @@ import {
   lastCopyOutcomeOf,
   outcomeOf,
   type RequestKind,
+  SERVER_MS_MAX,
 } from "../connection/attempt.ts";
 import { backoffMs } from "../time/backoff.ts";
 
@@ -43,14 +44,15 @@ export type RetryDecision =
 /** The shortest time for which a change risks a retry, unless that is a large share of its time. */
 const RETRY_MS_MIN = 100;
 const RETRY_SHARE_MAX = 1 / 10;
-/** An attempt gets this share of the remaining time, so that there is time to try other nodes. */
+/** An attempt is alone for this share of the remaining time, so that there is time to ask other nodes. */
 const ATTEMPT_SHARE = 1 / 3;
-/** The shortest time of an attempt, enough for an election or a slow disk. */
-const ATTEMPT_MS_MIN = 1_000;
-/** The longest time of an attempt. */
-const ATTEMPT_MS_MAX = 70_000;
-/** The time of an attempt of a request without a time limit: twice the length of an election. */
-const ATTEMPT_MS_ENDLESS = 5_000;
+/** The shortest share, enough for an election or a slow disk. */
+const SHARE_MS_MIN = 1_000;
+/** The share in a request without a time limit: twice the length of an election. */
+const SHARE_MS_ENDLESS = 5_000;
+
+/** The time after which every node that is alive has responded. */
+export const RESPONSE_MS_MAX: number = SERVER_MS_MAX + 2 * SHARE_MS_ENDLESS;
 
 /** Decides the next step after a failed attempt. */
 export function decideRetry(question: RetryQuestion): RetryDecision {
@@ -60,25 +62,32 @@ export function decideRetry(question: RetryQuestion): RetryDecision {
   const verdict = verdictOf(question);
   if (verdict === "final") return { kind: unknown ? "unknown" : "give_up" };
   const afterMs = backoffMs(question.attempts, question.random);
-  // A retry that has no time for its response would only turn a certain outcome into an unknown one.
   const isAtRisk = request !== "read" && !unknown;
-  const neededMs = isAtRisk ? Math.min(RETRY_MS_MIN, timeoutMs * RETRY_SHARE_MAX) : 0;
-  if (question.elapsedMs + afterMs + neededMs >= timeoutMs) {
+  if (!hasTimeFor({ startMs: question.elapsedMs + afterMs, timeoutMs, isAtRisk })) {
     return { kind: "timeout", outcome: unknown ? "unknown" : "not_applied" };
   }
   return { kind: verdict, afterMs };
 }
 
-/** Returns the time limit of an attempt when the request has `remainingMs` left. */
-export function attemptLimitMs(remainingMs: number): number {
-  if (remainingMs === Infinity) return ATTEMPT_MS_ENDLESS;
-  const share = Math.max(ATTEMPT_MS_MIN, remainingMs * ATTEMPT_SHARE);
-  return Math.max(0, Math.min(remainingMs, share, ATTEMPT_MS_MAX));
+/**
+ * Whether an attempt is worth its start. One that has no time for its response would only turn a certain
+ * outcome, which `isAtRisk` stands for, into an unknown one.
+ */
+export function hasTimeFor(
+  { startMs, timeoutMs, isAtRisk }: {
+    readonly startMs: number;
+    readonly timeoutMs: number;
+    readonly isAtRisk: boolean;
+  },
+): boolean {
+  const neededMs = isAtRisk ? Math.min(RETRY_MS_MIN, timeoutMs * RETRY_SHARE_MAX) : 0;
+  return startMs + neededMs < timeoutMs;
 }
 
-/** Returns the time limit of an attempt that leaves no time for another. */
-export function lastAttemptLimitMs(remainingMs: number): number {
-  return Math.max(0, Math.min(remainingMs, ATTEMPT_MS_MAX));
+/** Returns the time after which an attempt is overdue, if its request has `remainingMs` left. */
+export function shareMsOf(remainingMs: number): number {
+  if (remainingMs === Infinity) return SHARE_MS_ENDLESS;
+  return Math.min(Math.max(SHARE_MS_MIN, remainingMs * ATTEMPT_SHARE), RESPONSE_MS_MAX);
 }
 
 function verdictOf(question: RetryQuestion): "retry" | "retry_in_new_session" | "final" {

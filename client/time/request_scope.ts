@@ -19,7 +19,6 @@ export class RequestScope {
   readonly #startedMs: number;
   readonly #ended = new AbortController();
   readonly #unlisten: (() => void)[] = [];
-  #endLimit: (() => void) | undefined;
 
   constructor(timers: Timers, timeoutMs: number, signals: readonly (AbortSignal | undefined)[]) {
     this.#timers = timers;
@@ -86,11 +85,10 @@ export class RequestScope {
     let late = false;
     const giveUp = () => attempt.abort(this.signal.reason);
     this.signal.addEventListener("abort", giveUp, { once: true });
-    this.#endLimit = () => {
+    const cancel = this.#timers.after(Math.max(0, limitMs), () => {
       late = true;
       attempt.abort(new LimitError("No response in time", "TimeoutError"));
-    };
-    const cancel = this.#timers.after(Math.max(0, limitMs), this.#endLimit);
+    });
     try {
       const result = await work(attempt.signal);
       this.signal.throwIfAborted();
@@ -101,14 +99,8 @@ export class RequestScope {
       throw error;
     } finally {
       cancel();
-      this.#endLimit = undefined;
       this.signal.removeEventListener("abort", giveUp);
     }
-  }
-
-  /** Ends the time of the work that {@linkcode RequestScope.limit} is running, if there is any. */
-  endLimit(): void {
-    this.#endLimit?.();
   }
 
   /** Returns a stream that fails when the caller aborts. Its end disposes of this scope. */

@@ -19,7 +19,7 @@ export interface WatcherContext {
   readonly open: OpenWatch;
   readonly endpoints: EndpointPicker;
   /** Resolves when an endpoint has responded or failed, which `endpoints` then knows. */
-  readonly check: (endpoint: string) => Promise<void>;
+  readonly check: (endpoint: string) => Promise<unknown>;
   readonly timers: Timers;
   readonly random: () => number;
   /** Aborted when the client is closed. */
@@ -124,7 +124,10 @@ export async function* follow(
         resets++;
         yield { type: "reset", revision, entries };
       }
-      endpoint = endpoints.choose({ preference: "any", avoid: endpoint });
+      endpoint = endpoints.choose({
+        preference: "any",
+        avoid: endpoint === undefined ? [] : [endpoint],
+      });
       try {
         for await (const event of connect(context, { scope, endpoint, position, options })) {
           attempts = resets = 0;

@@ -34,8 +34,8 @@ export interface Call<T> extends OperationRequest {
   readonly prefer: Preference;
   /** The kind of a request without a sequence number; a read if not given. */
   readonly kind?: "idempotent_write" | "admin";
-  /** Called with the endpoint whose response the caller gets. */
-  readonly onServed?: (endpoint: string) => void;
+  /** Called with the response that the caller gets, and its endpoint. */
+  readonly onServed?: (endpoint: string, response: unknown) => void;
 }
 
 /** Returns the call of an operation that has a JSON response. */

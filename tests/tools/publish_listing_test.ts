@@ -17,7 +17,7 @@ Deno.test("only sources and manifests are published, or the others are named", (
   assertEquals(files.length, 5);
   assertEquals(straysOf(files), [
     "client/old.orig",
-    "tests/client/request/retry_test.ts",
+    "tests/client/retry_test.ts",
     "data/n1/wal-1.log",
   ]);
 });

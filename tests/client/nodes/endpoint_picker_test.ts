@@ -8,13 +8,13 @@ const leaderFirst = { preference: "leader" } as const;
 const anyone = { preference: "any" } as const;
 
 Deno.test("clients with the same list start at different nodes", () => {
-  assertEquals(new EndpointPicker([A, B, C], 0).choose(leaderFirst), A);
-  assertEquals(new EndpointPicker([A, B, C], 0.5).choose(leaderFirst), B);
-  assertEquals(new EndpointPicker([A, B, C], 0.999).choose(leaderFirst), C);
+  assertEquals(new EndpointPicker([A, B, C], () => 0).choose(leaderFirst), A);
+  assertEquals(new EndpointPicker([A, B, C], () => 0.5).choose(leaderFirst), B);
+  assertEquals(new EndpointPicker([A, B, C], () => 0.999).choose(leaderFirst), C);
 });
 
 Deno.test("a leader named by a node is preferred once its URL is known", () => {
-  const cache = new EndpointPicker([A, B, C], 0);
+  const cache = new EndpointPicker([A, B, C], () => 0);
   cache.onResponse(A, { nodeId: "n1", leaderId: "n2" });
   assert(cache.lacksLeaderUrl);
   assertEquals(cache.choose(leaderFirst), A);
@@ -24,14 +24,14 @@ Deno.test("a leader named by a node is preferred once its URL is known", () => {
 });
 
 Deno.test("reads that may be stale leave the leader alone", () => {
-  const cache = new EndpointPicker([A, B], 0);
+  const cache = new EndpointPicker([A, B], () => 0);
   cache.onResponse(B, { nodeId: "n2", leaderId: "n2" });
   assertEquals(cache.choose(leaderFirst), B);
   assertEquals(cache.choose(anyone), A);
 });
 
 Deno.test("an endpoint without an answer rests, longer each time in a row", () => {
-  const cache = new EndpointPicker([A, B], 0);
+  const cache = new EndpointPicker([A, B], () => 0);
   cache.onNoResponse(A, 0);
   assertEquals(cache.choose(leaderFirst), B);
   cache.onNoResponse(B, 0);
@@ -41,7 +41,7 @@ Deno.test("an endpoint without an answer rests, longer each time in a row", () =
 });
 
 Deno.test("a dead leader is forgotten until someone names it again and it has answered", () => {
-  const cache = new EndpointPicker([A, B], 0);
+  const cache = new EndpointPicker([A, B], () => 0);
   cache.onResponse(B, { nodeId: "n2", leaderId: "n2" });
   cache.onNoResponse(B, 0);
   assertEquals(cache.choose(leaderFirst), A);
@@ -53,15 +53,15 @@ Deno.test("a dead leader is forgotten until someone names it again and it has an
 });
 
 Deno.test("the endpoint that has just failed is tried again only if it is alone", () => {
-  const two = new EndpointPicker([A, B], 0);
+  const two = new EndpointPicker([A, B], () => 0);
   two.onResponse(A, { nodeId: "n1", leaderId: "n1" });
-  assertEquals(two.choose({ ...leaderFirst, avoid: A }), B);
-  const one = new EndpointPicker([A], 0);
-  assertEquals(one.choose({ ...leaderFirst, avoid: A }), A);
+  assertEquals(two.choose({ ...leaderFirst, avoid: [A] }), B);
+  const one = new EndpointPicker([A], () => 0);
+  assertEquals(one.choose({ ...leaderFirst, avoid: [A] }), A);
 });
 
 Deno.test("a node that cannot serve hands over to the next one in turn", () => {
-  const cache = new EndpointPicker([A, B, C], 0);
+  const cache = new EndpointPicker([A, B, C], () => 0);
   cache.onResponse(A, { nodeId: "n1", leaderId: "n1" });
   cache.onUnavailable(A, { nodeId: "n1", leaderId: null });
   assertEquals(cache.choose(leaderFirst), B);
@@ -69,7 +69,7 @@ Deno.test("a node that cannot serve hands over to the next one in turn", () => {
 });
 
 Deno.test("members that the cluster tells of are added once, and given URLs are kept", () => {
-  const cache = new EndpointPicker(["http://localhost:1"], 0);
+  const cache = new EndpointPicker(["http://localhost:1"], () => 0);
   cache.onResponse("http://localhost:1", { nodeId: "n1", leaderId: null });
   const members = [
     { id: "n1", url: "http://10.0.0.1:1/" },
@@ -90,7 +90,7 @@ Deno.test("members that the cluster tells of are added once, and given URLs are 
 });
 
 Deno.test("nodes of an earlier release, which name no cluster, are used like others", () => {
-  const cache = new EndpointPicker([A], 0);
+  const cache = new EndpointPicker([A], () => 0);
   cache.onResponse(A, { nodeId: "n1", leaderId: "n2" });
   cache.learnMembers([{ id: "n2", url: B }, { id: "n3", url: C }], "n2");
   assert(cache.onResponse(B, { nodeId: "n2", leaderId: "n2", clusterId: "c1" }), "upgraded first");
@@ -102,14 +102,14 @@ Deno.test("nodes of an earlier release, which name no cluster, are used like oth
 });
 
 Deno.test("endpoints must be http or https URLs, and there must be one", () => {
-  assertThrows(() => new EndpointPicker([], 0), TypeError, "No endpoint");
-  assertThrows(() => new EndpointPicker(["localhost:8001"], 0), TypeError, "localhost:8001");
-  assertThrows(() => new EndpointPicker(["ftp://x"], 0), TypeError, "ftp://x");
-  assertEquals(new EndpointPicker(["http://a:1/base/"], 0).urls, ["http://a:1/base"]);
+  assertThrows(() => new EndpointPicker([], () => 0), TypeError, "No endpoint");
+  assertThrows(() => new EndpointPicker(["localhost:8001"], () => 0), TypeError, "localhost:8001");
+  assertThrows(() => new EndpointPicker(["ftp://x"], () => 0), TypeError, "ftp://x");
+  assertEquals(new EndpointPicker(["http://a:1/base/"], () => 0).urls, ["http://a:1/base"]);
 });
 
 Deno.test("a member's new URL replaces its learned one, and stands in for a given one that fails", () => {
-  const cache = new EndpointPicker([A], 0);
+  const cache = new EndpointPicker([A], () => 0);
   cache.onResponse(A, { nodeId: "n1", leaderId: "n1" });
   cache.learnMembers([{ id: "n1", url: A }, { id: "n2", url: B }], "n1");
   cache.learnMembers([{ id: "n1", url: "http://d:1" }, { id: "n2", url: C }], "n1");
@@ -119,7 +119,7 @@ Deno.test("a member's new URL replaces its learned one, and stands in for a give
 });
 
 Deno.test("two stores are described with their quorums, and with the node to stop", () => {
-  const picker = new EndpointPicker([A, B], 0);
+  const picker = new EndpointPicker([A, B], () => 0);
   picker.onResponse(A, { nodeId: "n3", leaderId: null, clusterId: "lost" });
   picker.onResponse(B, { nodeId: "n1", leaderId: "n1", clusterId: "recovered" });
   const advice =
@@ -130,7 +130,7 @@ Deno.test("two stores are described with their quorums, and with the node to sto
 });
 
 Deno.test("an empty node that waits to join does not count as the store that its URL had", () => {
-  const picker = new EndpointPicker([A, B], 0);
+  const picker = new EndpointPicker([A, B], () => 0);
   const lost = { nodeId: "n2", leaderId: "n2", clusterId: "lost" };
   const recovered = { nodeId: "n1", leaderId: "n1", clusterId: "recovered" };
   for (const url of [A, B]) picker.onResponse(url, lost);
@@ -143,11 +143,22 @@ Deno.test("an empty node that waits to join does not count as the store that its
 });
 
 Deno.test("a client follows a recovery to a given endpoint that only its member list has named", () => {
-  const picker = new EndpointPicker([A, B], 0);
+  const picker = new EndpointPicker([A, B], () => 0);
   const recovered = { nodeId: "n2", leaderId: "n2", clusterId: "recovered" };
   picker.onResponse(A, { nodeId: "n1", leaderId: "n1", clusterId: "lost" });
   picker.learnMembers([{ id: "n1", url: A }, { id: "n2", url: B }], "n1");
   picker.onResponse(B, recovered);
   assertEquals(picker.stores.split, null);
   assert(picker.maybeChangeStore([{ url: B, source: recovered, lacksQuorum: false }]));
+});
+
+Deno.test("clients that leave a node spread over those that are up", () => {
+  const homes = [0, 0.3, 0.6, 0.9].map((chance) => {
+    const chances = [0];
+    const picker = new EndpointPicker([A, B, C, "http://d:1"], () => chances.pop() ?? chance);
+    picker.onNoResponse(B, 0);
+    picker.onNoResponse(A, 0);
+    return picker.choose(anyone);
+  });
+  assertEquals(homes, [C, C, "http://d:1", "http://d:1"]);
 });

@@ -85,3 +85,27 @@ Deno.test("a watch over HTTP notices a new store that draws its id after it has 
   assertLess(time.nowMs(), 1_000);
   await events.return();
 });
+
+Deno.test("a client that only watches learns that a failed node is back", async () => {
+  const time = new VirtualTime();
+  const asked: string[] = [];
+  const fetch = (address: string): Promise<Response> => {
+    const { hostname, pathname } = new URL(address);
+    asked.push(hostname + pathname);
+    if (asked.length === 1) return Promise.reject(new TypeError("Refused"));
+    const pull = async (stream: ReadableStreamDefaultController) => {
+      await new Promise<void>((resolve) => time.after(5_000, resolve));
+      stream.enqueue(
+        new TextEncoder().encode('{"type":"bookmark","revision":1,"leaderId":"n2"}\n'),
+      );
+    };
+    const body = pathname === "/health" ? '{"status":"ok"}' : new ReadableStream({ pull });
+    return Promise.resolve(new Response(body, { headers: { "RaftKV-Cluster": "c" } }));
+  };
+  const endpoints = ["http://n1.test", "http://n2.test"];
+  await using kv = connect({ endpoints, discover: false, timers: time, random: () => 0, fetch });
+  const events = kv.watch({ bookmarks: true });
+  await time.run(events.next());
+  await events.return();
+  assertEquals(asked.slice(0, 3), ["n1.test/v1/watch", "n2.test/v1/watch", "n1.test/health"]);
+});

@@ -1,7 +1,7 @@
-import { assert, assertEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { type FailureCode, FAILURES } from "@raftkv/core/api";
 import type { AttemptFailure, RequestKind } from "../../../client/connection/attempt.ts";
-import { attemptLimitMs, decideRetry } from "../../../client/request/retry.ts";
+import { decideRetry, shareMsOf } from "../../../client/request/retry.ts";
 import { backoffMs } from "../../../client/time/backoff.ts";
 
 type Decided = ReturnType<typeof decideRetry>["kind"];
@@ -152,11 +152,12 @@ Deno.test("waits grow to a bound, and chance spreads each over its whole range",
   assertEquals(backoffMs(1_000, 1), 1_000);
 });
 
-Deno.test("an attempt never takes longer than what is left, nor all of a long time", () => {
-  assertEquals(attemptLimitMs(400), 400);
-  assertEquals(attemptLimitMs(2_000), 1_000);
-  assertEquals(attemptLimitMs(9_000), 3_000);
-  assertEquals(attemptLimitMs(3_600_000), 70_000);
-  assertEquals(attemptLimitMs(Infinity), 5_000);
-  for (let leftMs = 1; leftMs < 20_000; leftMs += 7) assert(attemptLimitMs(leftMs) <= leftMs);
+Deno.test("an attempt is alone for a second at least, and never for all of a long time", () => {
+  assertEquals([400, 2_000, 9_000, 3_600_000, Infinity].map(shareMsOf), [
+    1_000,
+    1_000,
+    3_000,
+    70_000,
+    5_000,
+  ]);
 });

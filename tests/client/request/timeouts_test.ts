@@ -74,7 +74,7 @@ Deno.test("a watch asks again for a state that could not be had, or was compacte
     open: () => {
       throw new Error("Not before the state");
     },
-    endpoints: new EndpointPicker(["http://n1.test"], 0),
+    endpoints: new EndpointPicker(["http://n1.test"], () => 0),
     check: () => Promise.resolve(),
     timers: systemTimers,
     random: () => 0,

@@ -18,6 +18,20 @@ export interface Difference {
 /** All differences that are allowed. */
 export const DIFFERENCES: readonly Difference[] = [
   {
+    kind: "corrected wrong result",
+    reason:
+      "The client told a node a third of a request's time, so a request that needed more failed. " +
+      "Today's copy differs in that number.",
+    tests: {
+      "afd0609d:tests/client/kv_client_test.ts": [
+        "reads say which consistency they want, and how long the server has",
+      ],
+      "b1d75142:tests/client/kv_client_test.ts": [
+        "reads say which consistency they want, and how long the server has",
+      ],
+    },
+  },
+  {
     kind: "detail that no program can rely on",
     reason: "The number of classes in the source of core/raft. Today's copy counts one more.",
     tests: {
@@ -87,6 +101,7 @@ export const DIFFERENCES: readonly Difference[] = [
     reason: "The size of the client's code, which grows with its features.",
     tests: {
       "afd0609d:tests/client/package_test.ts": ["the client is under 103 KB when minified"],
+      "b1d75142:tests/client/package_test.ts": ["the client is under 108 KB when minified"],
     },
   },
 ];

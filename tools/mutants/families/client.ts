@@ -46,7 +46,7 @@ export const CLIENT: readonly Mutant[] = [
   {
     row: "C3",
     bug: "a node that answers for another cluster is written to",
-    file: "client/nodes/endpoint_picker.ts",
+    file: "client/nodes/store_choice.ts",
     anchor: "    return source !== undefined && isOtherStore(this.#store, source);",
     replacement: "    return source !== undefined && isOtherStore({}, source);",
     killer: {
@@ -106,7 +106,7 @@ export const CLIENT: readonly Mutant[] = [
   {
     row: "own 261",
     bug: "a client sends a change over the socket of another store",
-    file: "client/connection/socket_pool.ts",
+    file: "client/connection/socket_channel.ts",
     anchor: "isOtherStore(store, socket.from)",
     replacement: "isOtherStore(store, {})",
     killer: {
@@ -119,8 +119,8 @@ export const CLIENT: readonly Mutant[] = [
     row: "own 262",
     bug: "a client takes its session into the next store",
     file: "client/request/requester.ts",
-    anchor: "ticket.generation !== endpoints.generation",
-    replacement: "ticket.generation > endpoints.generation",
+    anchor: "ticket.generation !== endpoints.stores.generation",
+    replacement: "ticket.generation > endpoints.stores.generation",
     killer: {
       harness: "test",
       file: "client/nodes/stores_test.ts",
@@ -142,7 +142,7 @@ export const CLIENT: readonly Mutant[] = [
   {
     row: "own 264",
     bug: "a client leaves a store that has a quorum",
-    file: "client/nodes/discovery.ts",
+    file: "client/nodes/succession.ts",
     anchor: "read !== null && showsNoQuorum(read)",
     replacement: "read !== null || showsNoQuorum(read!)",
     killer: {

@@ -63,9 +63,9 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 204",
     bug: "the client takes a refused connection for a write that was never sent",
-    file: "client/connection/attempt.ts",
-    anchor: "fetchOnce === null ? resendingSender(send) : senderOn(fetchOnce)",
-    replacement: "send",
+    file: "client/connection/http.ts",
+    anchor: "fetches.fetchOnce === null;",
+    replacement: "false;",
     killer: nodeSeeds(["I21", "I22", "I23", "I29"], { only: ["last-word"], plan: ["1 nodes"] }),
   },
   {

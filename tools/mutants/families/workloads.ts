@@ -75,7 +75,7 @@ export const WORKLOADS: readonly Mutant[] = [
   {
     row: "own 298",
     bug: "a client reports a write whose response is lost as not applied",
-    file: "client/request/retry.ts",
+    file: "client/connection/attempt.ts",
     anchor: 'case "lost":\n      return "unknown";',
     replacement: 'case "lost":\n      return "not_applied";',
     killer: nodeSeeds(["I21"], { ...THREE, only: ["late-clients"] }),
@@ -83,9 +83,9 @@ export const WORKLOADS: readonly Mutant[] = [
   {
     row: "own 299",
     bug: "a client retries a write without its idempotency key",
-    file: "client/request/requester.ts",
-    anchor: "withKey(call, slot), history)",
-    replacement: "history.attempts > 0 ? call : withKey(call, slot), history)",
+    file: "client/request/attempts.ts",
+    anchor: "operation: slot === undefined",
+    replacement: "operation: slot === undefined || this.#count > 1",
     killer: nodeSeeds(["I22"], { ...THREE, only: ["last-word", "reset"] }),
   },
   {

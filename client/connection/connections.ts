@@ -1,0 +1,109 @@
+// The connections of a client. A connection belongs to a node, not to an attempt, as gRPC's subchannels do:
+//
+// - A dial outlives the attempts that wait for it, and serves the next. Dials and silent sockets have time
+//   limits of their own (limits.ts).
+// - An attempt that is no longer needed leaves its connection open.
+// - An idle client ends its dials and sockets, which would keep its process alive.
+//
+// Each node has a channel (channel.ts), which prefers a WebSocket (socket_channel.ts) to HTTP
+// (http_channel.ts). Nothing in this folder retries a request or chooses a node.
+
+import type { Timers } from "../time/timers.ts";
+import type { Attempt, AttemptResult } from "./attempt.ts";
+import { Channel, type ChannelContext } from "./channel.ts";
+import type { Fetch } from "./http.ts";
+import { IDLE_MS, SLOW_MS } from "./limits.ts";
+import type { Transport } from "./transport.ts";
+import type { OpenWatch } from "./watch_stream.ts";
+
+/** The options of {@linkcode Connections}. */
+export type ConnectionsContext = Pick<
+  ChannelContext,
+  "timers" | "random" | "store" | "onAnnounced"
+>;
+
+/** The channels of one client. */
+export class Connections {
+  readonly #context: ChannelContext;
+  readonly #timers: Timers;
+  readonly #channels = new Map<string, Channel>();
+  /** The number of the program's attempts, and of its watches that wait for a connection. */
+  #users = 0;
+  /** The last time at which the program had an attempt, or a watch on a socket. */
+  #usedMs = -Infinity;
+  #cancelReview: (() => void) | null = null;
+  #isClosed = false;
+
+  constructor(transport: Transport, context: ConnectionsContext) {
+    this.#context = { ...transport, ...context, onChange: () => this.#scheduleReview(IDLE_MS) };
+    this.#timers = context.timers;
+  }
+
+  /** Sends an attempt. A read over HTTP uses `fetch`, if that is given. */
+  readonly send = (
+    endpoint: string,
+    attempt: Attempt,
+    fetch: Fetch = this.#context.fetch,
+  ): Promise<AttemptResult> => {
+    const result = this.#channelOf(endpoint).send(attempt, fetch);
+    return attempt.isBackground ? result : this.#inUse(result);
+  };
+
+  /** Opens a watch. */
+  readonly watch: OpenWatch = this.#watch.bind(this);
+
+  /** Closes all sockets, and ends all dials. The caller has ended the attempts and watches. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#cancelReview?.();
+    const closing = [...this.#channels.values()].flatMap((channel) => channel.close() ?? []);
+    if (closing.length === 0) return;
+    let cancel = () => {};
+    // A node that hangs does not confirm the end.
+    const longEnough = new Promise<void>((resolve) =>
+      cancel = this.#timers.after(SLOW_MS, resolve)
+    );
+    await Promise.race([Promise.all(closing), longEnough]);
+    cancel();
+  }
+
+  async *#watch(...[endpoint, fields, signal]: Parameters<OpenWatch>): ReturnType<OpenWatch> {
+    yield* await this.#inUse(this.#channelOf(endpoint).openWatch(fields, signal));
+  }
+
+  async #inUse<T>(work: Promise<T>): Promise<T> {
+    this.#users++;
+    try {
+      return await work;
+    } finally {
+      this.#users--;
+      this.#usedMs = this.#timers.nowMs();
+    }
+  }
+
+  #channelOf(endpoint: string): Channel {
+    let channel = this.#channels.get(endpoint);
+    if (channel === undefined) {
+      this.#channels.set(endpoint, channel = new Channel(endpoint, this.#context));
+      if (this.#isClosed) void channel.close();
+    }
+    return channel;
+  }
+
+  #scheduleReview(delayMs: number): void {
+    if (this.#isClosed) return;
+    this.#cancelReview ??= this.#timers.after(delayMs, () => this.#review());
+  }
+
+  #review(): void {
+    const channels = [...this.#channels.values()];
+    const nowMs = this.#timers.nowMs();
+    if (this.#users > 0 || channels.some((channel) => channel.hasWatches)) this.#usedMs = nowMs;
+    const idleMs = nowMs - this.#usedMs;
+    for (const channel of channels) channel.review(idleMs);
+    this.#cancelReview = null;
+    if (!channels.some((channel) => channel.needsReview)) return;
+    // The sockets of a script close as soon as it has been idle for long enough.
+    this.#scheduleReview(idleMs < IDLE_MS ? Math.ceil(IDLE_MS - idleMs) : IDLE_MS);
+  }
+}

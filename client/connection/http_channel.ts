@@ -1,0 +1,206 @@
+// The HTTP connections to one node. `fetch` hides them, so this file judges them by the responses.
+//
+// A node is down from the end of an exchange in whose whole time nothing has arrived from it, until its next
+// response. Requests then wait for a probe, which outlives them and leaves an open connection behind.
+
+import type { Timers } from "../time/timers.ts";
+import {
+  type AttemptFailure,
+  type AttemptResult,
+  ENDINGS,
+  noResponse,
+  silence,
+} from "./attempt.ts";
+import { discard, type Exchange, exchangeOf, type Fetches } from "./http.ts";
+import { DIAL_MS_MAX, hasOutstayed } from "./limits.ts";
+import type { Lookups } from "./lookups.ts";
+
+/** The options of an {@linkcode HttpChannel}. */
+export interface HttpChannelContext extends Fetches {
+  readonly timers: Timers;
+  readonly lookups: Lookups;
+  /** Called when the channel has changed in a way that attempts or its review may wait for. */
+  readonly onChange: () => void;
+}
+
+/** An exchange that has begun. */
+interface Running {
+  readonly startMs: number;
+  readonly connection: AbortController;
+  readonly result: Promise<AttemptResult>;
+  /** Records that it got no response. */
+  readonly onLost: () => void;
+}
+
+/** The greatest number of exchanges that continue after their attempts. */
+const OWNERLESS_MAX = 8;
+
+const HEALTH = { op: "health", fields: {} } as const;
+
+/** Runs the exchanges with one node. */
+export class HttpChannel {
+  readonly #endpoint: string;
+  readonly #context: HttpChannelContext;
+  /** The probes, and the exchanges whose attempts have ended. */
+  readonly #ownerless = new Set<Running>();
+  /** The exchanges that probably open a connection, oldest first. */
+  readonly #dials = new Set<Running>();
+  /** Whether there has been a dial since the last response. */
+  #hasDialed = false;
+  #responses = 0;
+  #heardMs = -Infinity;
+  #isDown = false;
+  #isClosed = false;
+  #failure: AttemptFailure | undefined;
+
+  constructor(endpoint: string, context: HttpChannelContext) {
+    this.#endpoint = endpoint;
+    this.#context = context;
+  }
+
+  /** Whether requests must wait for a response to a probe. */
+  get isDown(): boolean {
+    return this.#isDown;
+  }
+
+  /** Whether it was closed, so that no exchange may outlive its attempt. */
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Whether it has had no exchange yet. */
+  get isUnused(): boolean {
+    return this.#responses === 0 && !this.#hasDialed;
+  }
+
+  /** The number of responses so far. */
+  get responses(): number {
+    return this.#responses;
+  }
+
+  /** The failure of the last probe that has failed. */
+  get failure(): AttemptFailure | undefined {
+    return this.#failure;
+  }
+
+  /** Whether it has exchanges that only {@linkcode HttpChannel.review} would end. */
+  get needsReview(): boolean {
+    return this.#ownerless.size > 0;
+  }
+
+  /** Whether the node has responded at or after a time, and is not down. */
+  isUpSince(timeMs: number): boolean {
+    return !this.#isDown && this.#heardMs >= timeMs;
+  }
+
+  /** Runs the exchange of an attempt, and returns when one of the two ends. */
+  async send(exchange: Exchange, signal: AbortSignal): Promise<AttemptResult> {
+    const running = this.#run(exchange, { isDial: this.#responses === 0 });
+    let onEnded = () => {};
+    const result = await new Promise<AttemptResult | null>((resolve) => {
+      onEnded = () => {
+        if (this.#isClosed || !exchange.mayFinish() || this.#ownerless.size >= OWNERLESS_MAX) {
+          return running.connection.abort(signal.reason);
+        }
+        if (signal.reason !== ENDINGS.needless) running.onLost();
+        this.#adopt(running);
+        resolve(null);
+      };
+      if (signal.aborted) onEnded();
+      else signal.addEventListener("abort", onEnded, { once: true });
+      void running.result.then(resolve);
+    });
+    signal.removeEventListener("abort", onEnded);
+    if (result !== null && (result.from !== null || !signal.aborted)) return result;
+    return noResponse(this.silenceSince(running.startMs));
+  }
+
+  /** Returns the failure of an attempt that has waited in vain since a time. */
+  silenceSince(startMs: number): AttemptFailure {
+    const { timers, lookups } = this.#context;
+    const message = lookups.obstacleOf(this.#endpoint);
+    return message === null ? silence(timers.nowMs() - startMs) : { kind: "lost", message };
+  }
+
+  /** Asks the node for any response, unless a dial that is younger than `intervalMs` may bring one. */
+  probe(intervalMs: number): void {
+    const { timers, lookups } = this.#context;
+    const nowMs = timers.nowMs();
+    if ([...this.#dials].some(({ startMs }) => nowMs - startMs < intervalMs)) return;
+    const mayBeConnected = !this.#hasDialed && nowMs - this.#heardMs < DIAL_MS_MAX;
+    if (!mayBeConnected && lookups.obstacleOf(this.#endpoint) !== null) return;
+    const { signal } = new AbortController();
+    const attempt = {
+      operation: HEALTH,
+      request: "read",
+      signal,
+      remainingMs: () => DIAL_MS_MAX,
+    } as const;
+    const running = this.#run(exchangeOf(this.#endpoint, attempt, this.#context), {
+      isProbe: true,
+      isDial: true,
+    });
+    this.#adopt(running);
+  }
+
+  /** Ends the exchanges without an attempt whose time is over. */
+  review(idleMs: number): void {
+    const nowMs = this.#context.timers.nowMs();
+    for (const running of this.#ownerless) {
+      if (hasOutstayed({ ageMs: nowMs - running.startMs, idleMs })) this.#end(running);
+    }
+  }
+
+  /** Ends all exchanges without an attempt. */
+  close(): void {
+    this.#isClosed = true;
+    for (const running of this.#ownerless) this.#end(running);
+  }
+
+  #run(
+    exchange: Exchange,
+    { isDial, isProbe = false }: { readonly isDial: boolean; readonly isProbe?: boolean },
+  ): Running {
+    const { timers, lookups, onChange } = this.#context;
+    const responses = this.#responses;
+    const connection = new AbortController();
+    const onLost = () => this.#isDown ||= this.#responses === responses;
+    const startMs = timers.nowMs();
+    const result = exchange.run(connection).then((result) => {
+      this.#ownerless.delete(running);
+      this.#dials.delete(running);
+      if (result.kind === "success" || result.from !== null) this.#onResponse();
+      else {
+        onLost();
+        if (isProbe && !connection.signal.aborted) this.#failure = result.failure;
+      }
+      onChange();
+      return result;
+    });
+    const running = { startMs, connection, result, onLost };
+    if (isDial) {
+      if (isProbe || this.#hasDialed) lookups.suspect(this.#endpoint);
+      this.#hasDialed = true;
+      this.#dials.add(running);
+    }
+    return running;
+  }
+
+  #onResponse(): void {
+    this.#responses++;
+    this.#heardMs = this.#context.timers.nowMs();
+    this.#isDown = this.#hasDialed = false;
+    this.#dials.clear();
+  }
+
+  #adopt(running: Running): void {
+    this.#ownerless.add(running);
+    void running.result.then(discard);
+    this.#context.onChange();
+  }
+
+  #end(running: Running): void {
+    this.#ownerless.delete(running);
+    running.connection.abort(new DOMException("No response in time", "TimeoutError"));
+  }
+}

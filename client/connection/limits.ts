@@ -1,0 +1,24 @@
+// The times of connections, in milliseconds. None of them depends on a request's timeout.
+
+/** The time without a request or watch after which a socket is closed. */
+export const IDLE_MS = 500;
+
+/** The time after which a dial or a ping is slow. The client then also tries HTTP. */
+export const SLOW_MS = 1_000;
+
+/**
+ * The time for which the client waits for a node that no request needs. A silent node is dialed again at
+ * this interval, since `fetch` does not tell a slow dial from a lost one.
+ */
+export const PATIENCE_MS = 3_000;
+
+/** The time limit of a dial, as in gRPC. A socket that is known to be useless gets half of it. */
+export const DIAL_MS_MAX = 20_000;
+
+/** Whether a dial of this age must end, in a client that has been idle for this time. */
+export function hasOutstayed(
+  { ageMs, idleMs }: { readonly ageMs: number; readonly idleMs: number },
+): boolean {
+  // It would keep an idle process alive.
+  return ageMs >= DIAL_MS_MAX || idleMs >= PATIENCE_MS;
+}

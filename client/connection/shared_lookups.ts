@@ -1,0 +1,83 @@
+// The lookups of the connections that the client itself opens in Node.
+//
+// Node binds a request to the new connection that it has asked for, even if an open one becomes free. So a
+// slow lookup gives way to the host's last addresses, and all connections to a host share one lookup.
+
+import { systemTimers, type Timers } from "../time/timers.ts";
+import { SLOW_MS } from "./limits.ts";
+import { type Lookups, unanswered } from "./lookups.ts";
+
+/** The arguments with which `dns.lookup` calls back. */
+type Answer = readonly [error: Error | null, ...addresses: unknown[]];
+
+/** A function like `dns.lookup`. */
+export type LookUp = (host: string, options: object, onDone: (...answer: Answer) => void) => void;
+
+interface Host {
+  /** The last answer, if it had addresses. */
+  known: Answer | undefined;
+  /** The lookup that runs. */
+  pending:
+    | { readonly startMs: number; readonly waiters: Set<(answer: Answer) => void> }
+    | undefined;
+}
+
+/** Runs at most one lookup for each host. All its callers pass the same options. */
+export class SharedLookups implements Lookups {
+  readonly #lookUp: LookUp;
+  readonly #timers: Timers;
+  readonly #hosts = new Map<string, Host>();
+
+  constructor(lookUp: LookUp, timers: Timers = systemTimers) {
+    this.#lookUp = lookUp;
+    this.#timers = timers;
+  }
+
+  /** The `lookup` option of a connection. */
+  readonly lookup: LookUp = (name, options, onDone) => {
+    const host = this.#hosts.get(name) ?? { known: undefined, pending: undefined };
+    this.#hosts.set(name, host);
+    const { startMs, waiters } = host.pending ?? this.#begin(host, { name, options });
+    const { known } = host;
+    const finish = (answer: Answer) => {
+      waiters.delete(finish);
+      cancel();
+      onDone(...answer);
+    };
+    const graceMs = known === undefined ? Infinity : startMs + SLOW_MS - this.#timers.nowMs();
+    const cancel = this.#timers.after(graceMs, () => finish(known!));
+    waiters.add(finish);
+  };
+
+  obstacleOf(url: string): string | null {
+    const { hostname } = new URL(url);
+    const host = this.#hosts.get(hostname);
+    return host?.pending !== undefined && host.known === undefined ? unanswered(hostname) : null;
+  }
+
+  suspect(): void {}
+
+  #begin(
+    host: Host,
+    { name, options }: { readonly name: string; readonly options: object },
+  ): NonNullable<Host["pending"]> {
+    const pending = { startMs: this.#timers.nowMs(), waiters: new Set<(answer: Answer) => void>() };
+    this.#lookUp(name, options, (...answer) => {
+      const [error] = answer;
+      host.pending = undefined;
+      // A name server that does not answer says nothing against the last addresses.
+      const isSilent = error !== null && "code" in error && error.code === "EAI_AGAIN";
+      if (!isSilent) host.known = error === null ? answer : undefined;
+      for (const finish of pending.waiters) finish(host.known ?? answer);
+    });
+    return host.pending = pending;
+  }
+}
+
+let shared: SharedLookups | undefined;
+
+/** Returns the lookups of all clients in this process, which share its threads. */
+export function sharedLookups(builtIn: (name: string) => unknown): SharedLookups {
+  const dns = builtIn("node:dns") as { readonly lookup: LookUp };
+  return shared ??= new SharedLookups((...args) => dns.lookup(...args));
+}

@@ -1,0 +1,385 @@
+// The attempts of one request. Slow is not dead: an attempt stays open until the request ends, and the first
+// result from the present store counts.
+//
+// - An attempt is overdue after its share of the time, or when its leader is replaced. A second one then goes
+//   to another node. A retryable failure ends only its own attempt.
+// - At most two attempts are open. A third replaces a silent one, and only for a node that has just
+//   responded and can serve it: the end of an attempt leaves the outcome of a write unknown.
+// - An administrative request has one attempt at a time.
+// - A write is `not_applied`, or moves to a new session, only after all its attempts have ended that way.
+
+import {
+  type AttemptFailure,
+  type AttemptResult,
+  ENDINGS,
+  noResponse,
+  otherStore,
+  outcomeOf,
+  type RequestKind,
+  type SendRequest,
+  silence,
+} from "../connection/attempt.ts";
+import { discard } from "../connection/http.ts";
+import type { KvError } from "../kv_error.ts";
+import type { Discovery } from "../nodes/discovery.ts";
+import type { EndpointPicker } from "../nodes/endpoint_picker.ts";
+import type { LeaderMonitor } from "../nodes/leader_monitor.ts";
+import { LimitError, type RequestScope } from "../time/request_scope.ts";
+import type { Timers } from "../time/timers.ts";
+import type { Call } from "../wire/operation.ts";
+import { errorOf, FailedAttempts, splitErrorOf, timeoutOf } from "./failed_attempts.ts";
+import { Inbox } from "./inbox.ts";
+import {
+  type OpenAttempt,
+  replaceableOf,
+  STORE_REPLACED,
+  type Verdict,
+  verdictOn,
+} from "./open_attempt.ts";
+import {
+  decideRetry,
+  hasTimeFor,
+  RESPONSE_MS_MAX,
+  type RetryDecision,
+  shareMsOf,
+} from "./retry.ts";
+
+/** The parts of a client that its attempts use. */
+export interface AttemptsContext {
+  readonly send: SendRequest;
+  readonly timers: Timers;
+  /** Returns random numbers in [0, 1). */
+  readonly random: () => number;
+  readonly endpoints: EndpointPicker;
+  readonly discovery: Discovery;
+  readonly monitor: LeaderMonitor;
+  /** Limits the share of the first attempt to this time, that of the second to twice as much, and so on. */
+  readonly attemptStepMs?: number;
+  /** Called with the failures of a request that is retried, and without once the store has answered. */
+  readonly onFailing: (failures: FailedAttempts | undefined) => void;
+}
+
+/**
+ * The place of a write in the session: returns its idempotency key, or moves it to a new session.
+ */
+export interface SessionSlot {
+  key(): string;
+  /** Whether the session is one of a store that the client has left. */
+  isOfFormerStore(): boolean;
+  renew(): Promise<void>;
+}
+
+/** A request. One with a session slot is a write. */
+export interface Request<T> {
+  readonly scope: RequestScope;
+  readonly call: Call<T>;
+  readonly slot: SessionSlot | undefined;
+}
+
+type Event =
+  | { readonly kind: "ended"; readonly attempt: OpenAttempt; readonly result: AttemptResult }
+  /** The client could not send an attempt, for a reason that no node has to do with. */
+  | { readonly kind: "thrown"; readonly error: unknown }
+  /** A node has responded that could take over from an overdue attempt. */
+  | { readonly kind: "offer"; readonly endpoint: string };
+
+/** The response of a request; undefined while it has none. */
+type Served<T> = { readonly response: T } | undefined;
+
+/** Sends one request until it succeeds, fails for good, or times out. */
+export class Attempts<T> {
+  readonly #context: AttemptsContext;
+  readonly #request: Request<T>;
+  readonly #kind: RequestKind;
+  readonly #inbox: Inbox<Event>;
+  readonly #failures = new FailedAttempts();
+  /** The attempts whose results are still to come, oldest first. */
+  readonly #pending = new Set<OpenAttempt>();
+  #count = 0;
+  /** The endpoint of the last attempt. */
+  #endpoint: string | undefined;
+  /** Whether an attempt that has ended may have been applied, with the present idempotency key. */
+  #mayBeApplied = false;
+
+  constructor(context: AttemptsContext, request: Request<T>) {
+    this.#context = context;
+    this.#request = request;
+    this.#kind = request.slot !== undefined ? "write" : request.call.kind ?? "read";
+    this.#inbox = new Inbox(context.timers, request.scope);
+  }
+
+  /** Returns the response. */
+  async run(): Promise<T> {
+    this.#inbox.add("due");
+    try {
+      for (;;) {
+        const served = await this.#handle(await this.#inbox.take());
+        if (served !== undefined) return served.response;
+      }
+    } finally {
+      for (const { ending } of this.#pending) ending.abort(this.#request.scope.signal.reason);
+      this.#inbox.close((event) => event.kind === "ended" && discard(event.result));
+    }
+  }
+
+  /** The attempts that the request still waits for, oldest first. */
+  get #open(): readonly OpenAttempt[] {
+    return [...this.#pending].filter(({ ending }) => !ending.signal.aborted);
+  }
+
+  async #handle(event: Event | "due" | "deadline"): Promise<Served<T>> {
+    if (event === "deadline") return await this.#onDeadline();
+    if (event === "due") await this.#onDue();
+    else if (event.kind === "thrown") throw event.error;
+    else if (event.kind === "offer") this.#onOffer(event.endpoint);
+    else return await this.#onEnded(event.attempt, event.result);
+  }
+
+  async #onDue(): Promise<void> {
+    const { endpoints, discovery } = this.#context;
+    const open = this.#open;
+    if (this.#kind === "admin" && open.length > 0) {
+      this.#pending.forEach(({ ending }) => ending.abort(outOfTime()));
+      return;
+    }
+    for (const attempt of open) if (!attempt.isOverdue) this.#onOverdue(attempt);
+    if (open.length > 0 && !this.#hasTime) return this.#inbox.setAlarm(Infinity);
+    if (open.length < 2 && (endpoints.stores.split !== null || endpoints.isDeserted)) {
+      await discovery.recheck(this.#request.scope);
+    }
+    const avoid = [this.#endpoint ?? [], open.map(({ endpoint }) => endpoint)].flat();
+    const next = open.length < 2
+      ? endpoints.choose({ preference: this.#request.call.prefer, avoid })
+      : null;
+    // The answer tells a slow node from a dead one, in case an attempt must be replaced.
+    for (const attempt of open.filter(({ endpoint, isHeard }) => endpoint !== next && !isHeard())) {
+      void discovery.ping(attempt.endpoint).then((isUp) => attempt.isNodeUp = isUp);
+    }
+    if (next === null) this.#askForOffers();
+    else this.#start(next);
+  }
+
+  #onOverdue(attempt: OpenAttempt): void {
+    const { endpoints, discovery, monitor } = this.#context;
+    const failure = silence(this.#request.scope.elapsedMs - attempt.startMs);
+    attempt.isOverdue = true;
+    monitor.onEnded(attempt, { hasResponse: false });
+    this.#record(attempt.endpoint, failure);
+    if (attempt.isHeard()) endpoints.onSlow(attempt.endpoint);
+    else discovery.note(attempt.endpoint, noResponse(failure));
+  }
+
+  #askForOffers(): void {
+    const { endpoints, discovery } = this.#context;
+    this.#inbox.setAlarm(this.#shareMs);
+    if (this.#replaceable === undefined) return;
+    for (const endpoint of endpoints.alternativesTo(this.#open.map((each) => each.endpoint))) {
+      void discovery.ping(endpoint).then((isUp) =>
+        isUp && this.#inbox.add({ kind: "offer", endpoint })
+      );
+    }
+  }
+
+  #onOffer(endpoint: string): void {
+    const replaced = this.#replaceable;
+    if (replaced === undefined || !this.#hasTime || this.#isHeardAt(endpoint)) return;
+    if (this.#lacksLeaderAt(endpoint)) return;
+    replaced.ending.abort(ENDINGS.replaced);
+    this.#start(endpoint);
+  }
+
+  get #replaceable(): OpenAttempt | undefined {
+    return replaceableOf(this.#open, (endpoint) => this.#lacksLeaderAt(endpoint));
+  }
+
+  #start(endpoint: string): void {
+    const { endpoints, monitor, send } = this.#context;
+    const { scope, call, slot } = this.#request;
+    this.#demandOneCluster();
+    this.#endpoint = endpoint;
+    const isOfFormerStore = slot?.isOfFormerStore() === true;
+    // A second copy on the same connection would only wait behind the first.
+    if (!isOfFormerStore && this.#isHeardAt(endpoint)) return this.#inbox.setAlarm(this.#shareMs);
+    const isRepeat = this.#open.some((each) => each.endpoint === endpoint);
+    const attempt: OpenAttempt = {
+      endpoint,
+      startMs: scope.elapsedMs,
+      ending: new AbortController(),
+      isOverdue: false,
+      isNodeUp: false,
+      isHeard: () => false,
+      onLeaderReplaced: () => {
+        if (!attempt.isOverdue && this.#open.includes(attempt)) this.#inbox.setAlarm(0);
+      },
+    };
+    this.#count++;
+    const isAdmin = this.#kind === "admin";
+    this.#inbox.setAlarm(isAdmin ? RESPONSE_MS_MAX : this.#shareMs);
+    if (isOfFormerStore || endpoints.isDeserted) {
+      const failure = isOfFormerStore ? STORE_REPLACED : otherStore("not_applied");
+      return this.#inbox.add({ kind: "ended", attempt, result: noResponse(failure) });
+    }
+    this.#pending.add(attempt);
+    if (!isAdmin) monitor.onSent(attempt);
+    const { signal } = attempt.ending;
+    send(endpoint, {
+      operation: slot === undefined
+        ? call
+        : { ...call, fields: { ...call.fields, idempotencyKey: slot.key() } },
+      request: this.#kind,
+      signal,
+      remainingMs: () => scope.remainingMs,
+      store: endpoints.stores.current,
+      connectMsMax: isAdmin ? this.#shareMs : Infinity,
+      isRepeat,
+      onSocket: (isHeard) => attempt.isHeard = isHeard,
+    }).then((result) => {
+      monitor.onEnded(attempt, { hasResponse: result.from !== null });
+      this.#inbox.add({ kind: "ended", attempt, result });
+    }, (error) => {
+      monitor.onEnded(attempt, { hasResponse: false });
+      this.#inbox.add({ kind: "thrown", error });
+    });
+  }
+
+  async #onEnded(attempt: OpenAttempt, result: AttemptResult): Promise<Served<T>> {
+    const verdict = this.#take(attempt, result);
+    if (verdict.kind === "success") return verdict;
+    if (attempt.ending.signal.reason === ENDINGS.replaced) return;
+    const { failure } = verdict;
+    let decision = this.#decide(failure);
+    if (decision.kind !== "retry" && decision.kind !== "timeout" && this.#pending.size > 0) {
+      this.#endOthers(attempt);
+      const served = await this.#awaitResults();
+      if (served !== undefined) return served;
+      decision = this.#decide(failure);
+    }
+    await this.#follow(decision, failure);
+  }
+
+  async #follow(decision: RetryDecision, failure: AttemptFailure): Promise<void> {
+    if (decision.kind === "give_up") {
+      this.#context.onFailing(undefined);
+      throw errorOf(failure, "not_applied");
+    }
+    if (decision.kind === "unknown") {
+      throw errorOf({ ...failure, message: this.#failures.explain(failure) }, "unknown");
+    }
+    if (decision.kind === "timeout") {
+      if (this.#pending.size === 0) throw this.#timeout();
+      return this.#inbox.setAlarm(Infinity);
+    }
+    if (decision.kind === "retry_in_new_session") await this.#request.slot?.renew();
+    // An attempt that is not overdue keeps its share, and so the alarm.
+    if (this.#open.every(({ isOverdue }) => isOverdue)) this.#inbox.setAlarm(decision.afterMs);
+  }
+
+  async #onDeadline(): Promise<Served<T>> {
+    for (const { ending } of this.#pending) ending.abort(outOfTime());
+    const served = await this.#awaitResults();
+    if (served === undefined) throw this.#timeout();
+    return served;
+  }
+
+  /** Takes the results of attempts that were ended. Each says whether it was sent, or even has a response. */
+  async #awaitResults(): Promise<Served<T>> {
+    this.#inbox.cancelAlarm();
+    while (this.#pending.size > 0) {
+      const event = await this.#inbox.take();
+      if (typeof event === "string" || event.kind === "offer") continue;
+      if (event.kind === "thrown") throw event.error;
+      const verdict = this.#take(event.attempt, event.result);
+      if (verdict.kind === "success") return verdict;
+    }
+  }
+
+  /** Learns from the result of an attempt, and returns its meaning. */
+  #take(attempt: OpenAttempt, result: AttemptResult): Verdict<T> {
+    const { endpoints, discovery, onFailing } = this.#context;
+    const { call, slot } = this.#request;
+    const { endpoint, ending: { signal: { reason } } } = attempt;
+    const isTelling = reason === undefined || (reason instanceof LimitError && !attempt.isOverdue);
+    if (this.#pending.delete(attempt) && (isTelling || result.from !== null)) {
+      discovery.note(endpoint, result);
+    }
+    const verdict = verdictOn(result, {
+      call,
+      store: endpoints.stores.current,
+      hasSession: slot !== undefined,
+    });
+    if (verdict.kind === "failure") {
+      this.#mayBeApplied ||= this.#kind !== "read" && outcomeOf(verdict.failure) === "unknown";
+      this.#record(endpoint, verdict.failure);
+      return verdict;
+    }
+    if (this.#kind === "read") this.#demandOneCluster();
+    onFailing(undefined);
+    this.#endOthers(attempt);
+    call.onServed?.(endpoint, verdict.response);
+    return verdict;
+  }
+
+  #endOthers(answered: OpenAttempt): void {
+    for (const { ending, startMs } of this.#pending) {
+      ending.abort(startMs < answered.startMs ? ENDINGS.overtaken : ENDINGS.needless);
+    }
+  }
+
+  #decide(failure: AttemptFailure): RetryDecision {
+    const { elapsedMs, timeoutMs } = this.#request.scope;
+    const random = this.#context.random();
+    return decideRetry({
+      failure,
+      request: this.#kind,
+      attempts: this.#count,
+      mayBeApplied: this.#mayBeApplied,
+      elapsedMs,
+      timeoutMs,
+      random,
+    });
+  }
+
+  #record(endpoint: string, failure: AttemptFailure): void {
+    this.#failures.add(endpoint, failure);
+    this.#context.onFailing(this.#failures);
+  }
+
+  #lacksLeaderAt(endpoint: string): boolean {
+    return this.#request.call.prefer === "leader" && this.#context.endpoints.lacksLeader(endpoint);
+  }
+
+  #isHeardAt(endpoint: string): boolean {
+    return this.#open.some((each) => each.endpoint === endpoint && each.isHeard());
+  }
+
+  get #shareMs(): number {
+    const { attemptStepMs = Infinity } = this.#context;
+    return Math.min(shareMsOf(this.#request.scope.remainingMs), attemptStepMs * this.#count);
+  }
+
+  get #hasTime(): boolean {
+    const { elapsedMs, timeoutMs } = this.#request.scope;
+    return hasTimeFor({ startMs: elapsedMs, timeoutMs, isAtRisk: this.#kind !== "read" });
+  }
+
+  /** The fate of the request if it ended now. */
+  get #outcome(): "unknown" | "not_applied" {
+    const isInDoubt = this.#mayBeApplied || (this.#kind !== "read" && this.#pending.size > 0);
+    return isInDoubt ? "unknown" : "not_applied";
+  }
+
+  #timeout(): KvError {
+    const history = { attempts: this.#count, failures: this.#failures };
+    return timeoutOf(this.#request.scope, history, this.#outcome);
+  }
+
+  /** Fails if the endpoints belong to different clusters: the request may be meant for the other one. */
+  #demandOneCluster(): void {
+    const { stores } = this.#context.endpoints;
+    if (stores.split !== null) throw splitErrorOf(stores, this.#outcome);
+  }
+}
+
+function outOfTime(): LimitError {
+  return new LimitError("No response in time", "TimeoutError");
+}

@@ -1,0 +1,67 @@
+// The events of one request, in the order of their arrival, and its one timer.
+
+import type { RequestScope } from "../time/request_scope.ts";
+import type { Timers } from "../time/timers.ts";
+
+/** Queues events for a single reader. An alarm adds `due`, or `deadline` if the request ends before it. */
+export class Inbox<Event> {
+  readonly #timers: Timers;
+  readonly #scope: RequestScope;
+  readonly #events: (Event | "due" | "deadline")[] = [];
+  #wake = () => {};
+  #cancelAlarm = () => {};
+  #onUnread: ((event: Event) => void) | undefined;
+
+  constructor(timers: Timers, scope: RequestScope) {
+    this.#timers = timers;
+    this.#scope = scope;
+  }
+
+  add(event: Event | "due" | "deadline"): void {
+    if (this.#onUnread === undefined) this.#events.push(event);
+    else if (event !== "due" && event !== "deadline") this.#onUnread(event);
+    this.#wake();
+  }
+
+  /** Replaces the alarm. With an infinite delay, only the deadline rings. */
+  setAlarm(delayMs: number): void {
+    const { remainingMs } = this.#scope;
+    const event = delayMs < remainingMs ? "due" : "deadline";
+    this.cancelAlarm();
+    this.#cancelAlarm = this.#timers.after(
+      Math.max(0, Math.min(delayMs, remainingMs)),
+      () => this.add(event),
+    );
+  }
+
+  /** Cancels the alarm, even if it has rung and was not taken yet. */
+  cancelAlarm(): void {
+    this.#cancelAlarm();
+    const place = this.#events.indexOf("due");
+    if (place >= 0) this.#events.splice(place, 1);
+  }
+
+  /** Ends the reading, and passes on all events that have come or are still to come. */
+  close(onUnread: (event: Event) => void): void {
+    this.cancelAlarm();
+    this.#onUnread = onUnread;
+    for (const event of this.#events.splice(0)) this.add(event);
+  }
+
+  /**
+   * Takes the next event.
+   *
+   * @throws The caller's reason if the caller aborts the request.
+   */
+  async take(): Promise<Event | "due" | "deadline"> {
+    const { signal } = this.#scope;
+    if (this.#events.length === 0 && !signal.aborted) {
+      await new Promise<void>((resolve) =>
+        signal.addEventListener("abort", this.#wake = () => resolve())
+      );
+      signal.removeEventListener("abort", this.#wake);
+    }
+    signal.throwIfAborted();
+    return this.#events.shift()!;
+  }
+}

@@ -1,0 +1,228 @@
+// The connections of a client to slow and silent nodes, in virtual time.
+
+import { assert, assertEquals, assertLess, assertRejects } from "@std/assert";
+import { type Client, KvError } from "@raftkv/client";
+import { FakeNetwork, TRANSPORTS } from "../fake_network.ts";
+
+/** Repeats a write with a short time limit, and returns the time of its first success. */
+async function firstSuccessMs({ time }: FakeNetwork, kv: Client): Promise<number> {
+  const startMs = time.nowMs();
+  while (!await time.run(kv.put("a", 1, { timeoutMs: 500 }).catch(() => null))) {
+    assertLess(time.nowMs() - startMs, 60_000);
+  }
+  return time.nowMs() - startMs;
+}
+
+/** Starts a watch, and reads it until the client is closed. */
+function keepWatching(kv: Client): void {
+  void Array.fromAsync(kv.watch({ key: "a", revision: 1 }));
+}
+
+for (const transport of TRANSPORTS) {
+  Deno.test(`${transport}: a dial outlives the attempts that wait for it`, async () => {
+    const network = new FakeNetwork(1);
+    network.set({ dialMs: 2_500 });
+    await using kv = network.connect(transport);
+    assertLess(await firstSuccessMs(network, kv), 2_600);
+    // Beside a slow socket, one request finds out whether a proxy swallows it.
+    assertEquals(network.dials, transport === "HTTP" ? 1 : 2);
+  });
+
+  Deno.test(`${transport}: a dial of 8 seconds fits into a request of 10`, async () => {
+    const network = new FakeNetwork();
+    network.set({ dialMs: 8_000 });
+    await using kv = network.connect(transport);
+    await network.time.run(kv.put("a", 1));
+    assertLess(network.time.nowMs(), 8_600);
+  });
+
+  Deno.test(`${transport}: a silent node is dialed at a constant rate, and is used once it is back`, async () => {
+    const network = new FakeNetwork(1);
+    const { time, routes: [route] } = network;
+    await using kv = network.connect(transport);
+    await time.run(kv.put("a", 1));
+    network.silence(route!);
+    const waiting = Array.from({ length: 20 }, () => kv.get("a", { timeoutMs: Infinity }));
+    const first = network.dials;
+    await time.pass(9_000);
+    // Only the first attempts over HTTP cannot know that the node is silent.
+    assertLess(network.dials - first, transport === "HTTP" ? 23 : 4);
+    await time.pass(51_000);
+    const { dials } = network;
+    await time.pass(120_000);
+    // A probe every three seconds, and a socket every twenty.
+    assertLess(network.dials - dials, 120 / 3 + 120 / 20 + 2);
+    route!.dialMs = 1;
+    await time.run(Promise.all(waiting));
+    assertLess(time.nowMs(), 180_000 + 3_600);
+  });
+
+  Deno.test(`${transport}: a connection that the network has forgotten costs one share`, async () => {
+    for (const size of [1, 3]) {
+      const network = new FakeNetwork(size);
+      const { time } = network;
+      await using kv = network.connect(transport);
+      await time.run(kv.put("a", 1));
+      await time.pass(10);
+      network.routes.forEach(network.forget);
+      const startMs = time.nowMs();
+      await time.run(kv.put("a", 2));
+      assertLess(time.nowMs() - startMs, 3_400, `${size} nodes`);
+    }
+  });
+
+  Deno.test(`${transport}: an idle client soon has no timer and no dial left`, async () => {
+    const network = new FakeNetwork();
+    const { time, routes } = network;
+    network.silence(routes[2]!);
+    await time.run(network.connect(transport).put("a", 1));
+    await time.pass(3_500);
+    assertEquals([time.pending, routes[2]!.connections.size], [0, 0]);
+  });
+
+  Deno.test(`${transport}: a slow cluster gets no more connections as time goes on`, async () => {
+    const network = new FakeNetwork();
+    const { time } = network;
+    await using kv = network.connect(transport);
+    await time.run(kv.put("a", 0));
+    network.set({ responseMs: 4_000 });
+    const dialsAfter = async (count: number) => {
+      while (count-- > 0) await time.run(kv.put("a", count));
+      return network.dials;
+    };
+    const dials = await dialsAfter(5);
+    assertEquals(await dialsAfter(20), dials);
+  });
+}
+
+Deno.test("a watch leaves a silent leader as soon as a write has", async () => {
+  const network = new FakeNetwork();
+  const { cluster, time } = network;
+  await using kv = network.connect("WebSocket");
+  keepWatching(kv);
+  await time.run(kv.put("a", 1));
+  network.silence(network.routes[0]!);
+  cluster.leader = "n2";
+  await time.run(kv.put("a", 2));
+  await time.pass(100);
+  assertEquals(network.watched, ["n1", "n2"]);
+});
+
+Deno.test("the watches of a socket that is lost move to one new socket", async () => {
+  for (const timeoutMs of [500, 10_000]) {
+    const network = new FakeNetwork(1);
+    const { time } = network;
+    await using kv = network.connect("WebSocket");
+    for (let count = 0; count < 10; count++) keepWatching(kv);
+    await time.run(kv.put("a", 1));
+    network.forget(network.routes[0]!);
+    await time.run(kv.put("a", 2, { timeoutMs }).catch(() => {}));
+    await time.pass(100);
+    // One request over HTTP has shown that the node is up.
+    assertEquals([network.watched.length, network.dials], [20, 3], `${timeoutMs} ms`);
+  }
+});
+
+Deno.test("the client's own questions open no socket", async () => {
+  const network = new FakeNetwork();
+  await using kv = network.connect("WebSocket");
+  await network.time.run(kv.put("a", 1));
+  assertEquals([network.dials, network.sockets], [3, 1]);
+});
+
+Deno.test("a repeat is not sent when the first attempt has its response", async () => {
+  const network = new FakeNetwork(1);
+  network.set({ dialMs: 5_000 });
+  await using kv = network.connect("HTTP");
+  await network.time.run(kv.put("a", 1));
+  assertLess(network.time.nowMs(), 5_100);
+  assertEquals(network.cluster.sessions.size, 1);
+});
+
+Deno.test("a request gets past a forgotten socket and a forgotten HTTP connection", async () => {
+  const network = new FakeNetwork(1);
+  await using kv = network.connect("WebSocket");
+  await network.time.run(Promise.all([kv.put("a", 1), kv.health()]));
+  network.forget(network.routes[0]!);
+  await network.time.run(kv.put("a", 2));
+});
+
+Deno.test("many requests wait for one slow socket", async () => {
+  const network = new FakeNetwork(1);
+  network.set({ dialMs: 2_500 });
+  await using kv = network.connect("WebSocket");
+  await network.time.run(Promise.all(Array.from({ length: 50 }, () => kv.get("a"))));
+  assertEquals(network.dials, 2);
+});
+
+for (const proxy of ["refuses", "swallows"] as const) {
+  Deno.test(`a proxy that ${proxy} WebSockets delays only the first request, and is asked ever more rarely`, async () => {
+    const network = new FakeNetwork(1);
+    const { time } = network;
+    network.set({ proxy });
+    await using kv = network.connect("WebSocket");
+    await time.run(kv.put("a", 1));
+    assertLess(time.nowMs(), 1_100);
+    while (time.nowMs() < 120_000) {
+      const startMs = time.nowMs();
+      await time.run(kv.get("a"));
+      assertLess(time.nowMs() - startMs, 10);
+      await time.pass(200);
+    }
+    assertLess(network.dials, 12);
+  });
+}
+
+Deno.test("clients whose sockets are refused do not all dial again at the same time", async () => {
+  const lastDials = new Set<number>();
+  for (const chance of [0, 0.5, 0.9]) {
+    const network = new FakeNetwork(1);
+    network.set({ proxy: "refuses" });
+    await using kv = network.connect("WebSocket", { random: () => chance });
+    while (network.dials < 5) await network.time.run(kv.get("a"));
+    lastDials.add(network.routes[0]!.dials.at(-1)!);
+  }
+  assertEquals(lastDials.size, 3);
+});
+
+/** Returns a client of one node, and a switch that makes the lookups of its name wait. */
+async function behindDns() {
+  const network = new FakeNetwork(1);
+  const dns = { isSilent: false };
+  const lookups = { obstacleOf: () => dns.isSilent ? "DNS is silent" : null, suspect() {} };
+  const options = { timeoutMs: 10_000, lookups };
+  const kv = network.connect("HTTP", options);
+  await network.time.run(kv.put("a", 1));
+  return { network, time: network.time, route: network.routes[0]!, dns, kv };
+}
+
+Deno.test("a silent node is not dialed again while its lookup has no answer", async () => {
+  const { network, time, route, dns, kv } = await behindDns();
+  network.silence(route);
+  dns.isSilent = true;
+  const fails = () => assertRejects(() => time.run(kv.get("a")), KvError, "DNS is silent");
+  await fails();
+  await fails();
+  const { dials } = network;
+  for (let count = 0; count < 5; count++) await fails();
+  assertEquals(network.dials, dials);
+  [route.dialMs, dns.isSilent] = [1, false];
+  assertLess(await firstSuccessMs(network, kv), 10);
+  await kv.close();
+});
+
+Deno.test("a node that responds on one connection is not held back by a dial without DNS", async () => {
+  const { network, time, route, dns, kv } = await behindDns();
+  [route.dialMs, route.responseMs, dns.isSilent] = [Infinity, 100, true];
+  for (let count = 0; count < 300; count++) {
+    const writing = kv.put("a", count, { timeoutMs: 200 });
+    // It needs another connection.
+    if (count % 50 === 0) {
+      time.after(50, () => void kv.put("b", 1, { timeoutMs: 900 }).catch(() => {}));
+    }
+    await time.run(writing);
+  }
+  assert(network.dials > 1);
+  assertEquals(network.cluster.arrivals.filter(({ path }) => path === "/health"), []);
+  await kv.close();
+});

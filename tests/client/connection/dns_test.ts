@@ -1,0 +1,16 @@
+import { NETWORK_NAMESPACES, runScenario } from "../../deploy/namespaces.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { needs } from "../../support/needs.ts";
+import { bundle } from "../contract/bundle.ts";
+
+needs(NETWORK_NAMESPACES, "node").test(
+  "clients in Deno and Node wait for a slow lookup, and pile up none that are silent",
+  async () => {
+    using directory = new TemporaryDirectory();
+    const script = directory.write(
+      "program.mjs",
+      await bundle(new URL("./dns_program.ts", import.meta.url)),
+    );
+    await runScenario(new URL("./dns_scenario.ts", import.meta.url), script);
+  },
+);

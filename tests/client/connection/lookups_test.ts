@@ -1,0 +1,40 @@
+import { assertEquals } from "@std/assert";
+import { StandInLookups } from "../../../client/connection/lookups.ts";
+import { VirtualTime } from "../virtual_time.ts";
+
+function standIns() {
+  const answers: ((hasAddress: boolean) => void)[] = [];
+  const time = new VirtualTime();
+  const lookups = new StandInLookups(() => new Promise((resolve) => answers.push(resolve)), time);
+  return { answers, time, lookups };
+}
+
+Deno.test("a suspected host has one lookup at a time, which holds back no other host", async () => {
+  const { answers, time, lookups } = standIns();
+  for (const port of [1, 2]) lookups.suspect(`http://n1.test:${port}`);
+  assertEquals(lookups.obstacleOf("http://n1.test"), "DNS has not answered the lookup of n1.test");
+  assertEquals([answers.length, lookups.obstacleOf("http://n2.test")], [1, null]);
+  answers[0]!(false);
+  await time.settle();
+  assertEquals(lookups.obstacleOf("http://n1.test"), null);
+  lookups.suspect("http://n1.test");
+  assertEquals(answers.length, 2);
+});
+
+Deno.test("after an address, all clients that have waited may dial", async () => {
+  const { answers, time, lookups } = standIns();
+  lookups.suspect("http://n1.test");
+  answers[0]!(true);
+  await time.settle();
+  lookups.suspect("http://n1.test");
+  assertEquals([answers.length, lookups.obstacleOf("http://n1.test")], [1, null]);
+  await time.pass(1_000);
+  lookups.suspect("http://n1.test");
+  assertEquals(answers.length, 2);
+});
+
+Deno.test("an address is never looked up", () => {
+  const { answers, lookups } = standIns();
+  for (const url of ["http://127.0.0.9:1", "http://[::1]:1"]) lookups.suspect(url);
+  assertEquals(answers, []);
+});

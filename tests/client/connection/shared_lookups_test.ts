@@ -1,0 +1,40 @@
+import { assertEquals } from "@std/assert";
+import { type LookUp, SharedLookups } from "../../../client/connection/shared_lookups.ts";
+import { VirtualTime } from "../virtual_time.ts";
+
+/** Returns lookups that have found the address `old`, and whose further answers the test gives. */
+async function afterFirstLookup() {
+  const time = new VirtualTime();
+  const answers: Parameters<LookUp>[2][] = [];
+  const lookups = new SharedLookups((_name, _options, onDone) => answers.push(onDone), time);
+  const lookUp = () =>
+    new Promise((resolve) =>
+      lookups.lookup("n1.test", {}, (error, found) => resolve(error ?? found))
+    );
+  const first = Promise.all([lookUp(), lookUp()]);
+  await time.pass(5_000);
+  assertEquals(lookups.obstacleOf("https://n1.test"), "DNS has not answered the lookup of n1.test");
+  assertEquals(answers.length, 1);
+  answers.pop()!(null, "old");
+  assertEquals(await first, ["old", "old"]);
+  return { time, answers, lookups, lookUp };
+}
+
+Deno.test("a slow lookup gives way to the last address, and its answer serves later connections", async () => {
+  const { time, answers, lookups, lookUp } = await afterFirstLookup();
+  for (let count = 0; count < 3; count++) assertEquals(await time.run(lookUp()), "old");
+  assertEquals([time.nowMs(), answers.length], [6_000, 1]);
+  assertEquals(lookups.obstacleOf("https://n1.test"), null);
+  answers.pop()!(null, "new");
+  assertEquals(await time.run(lookUp()), "new");
+});
+
+Deno.test("the last address outlasts a silent name server, but not the end of its name", async () => {
+  const { answers, lookUp } = await afterFirstLookup();
+  for (const code of ["EAI_AGAIN", "ENOTFOUND"]) {
+    const error = Object.assign(new Error(code), { code });
+    const found = lookUp();
+    answers.pop()!(error);
+    assertEquals(await found, code === "EAI_AGAIN" ? "old" : error);
+  }
+});
