@@ -4,7 +4,7 @@ import { assertEquals } from "@std/assert";
 import type { Fetch } from "@raftkv/client";
 import { type DenoKv, type KvDelivery, openKv } from "@raftkv/denokv";
 import { allEnded } from "./checkers/failures.ts";
-import { type Listener, type Message, QueueChecker } from "./checkers/queue_checker.ts";
+import { type Listener, type Message, QueueChecker, type Span } from "./checkers/queue_checker.ts";
 import type { User } from "./user.ts";
 import type { Workload } from "./workload.ts";
 
@@ -79,12 +79,15 @@ async function listen(
   { checker, end, isFaulty, aheadMs = 0 }: Listening,
 ): Promise<void> {
   const { draw } = user;
-  const listener: Listener = { leaseMs: LEASE_MS, aliveMs: 0, writes: new Map() };
+  const listener: Listener = { leaseMs: LEASE_MS, aliveMs: 0, writes: new Map(), outages: [] };
   const death = new AbortController();
   let isCutOff = false;
   const send: Fetch = (url, init) =>
     isCutOff ? Promise.reject(new TypeError("Network is down")) : user.options.fetch(url, init);
-  await using program = user.mortal(death.signal, timed(send, { user, listener }));
+  await using program = user.mortal(
+    death.signal,
+    timed(notingOutages(send, { user, listener }), { user, listener }),
+  );
   let rival = Promise.resolve();
   const { connect, connect: { timers } } = program.options;
   const dateMs = () => timers.dateMs!() + aheadMs;
@@ -138,6 +141,24 @@ function timed(send: Fetch, { user, listener }: { user: User; listener: Listener
     const response = new Response(await head.bytes(), head);
     if (response.ok) write.toMs = user.nowMs();
     return response;
+  };
+}
+
+/** Returns a `fetch` that notes the times in which a listener reaches no node. */
+function notingOutages(send: Fetch, { user, listener }: { user: User; listener: Listener }): Fetch {
+  let outage: Span | undefined;
+  return async (url, init) => {
+    try {
+      const response = await send(url, init);
+      if (outage !== undefined) outage.toMs = user.nowMs();
+      outage = undefined;
+      return response;
+    } catch (error) {
+      if (outage === undefined && !init.signal?.aborted) {
+        listener.outages.push(outage = { fromMs: user.nowMs(), toMs: Infinity });
+      }
+      throw error;
+    }
   };
 }
 

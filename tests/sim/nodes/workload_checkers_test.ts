@@ -190,7 +190,7 @@ async function checkMessage(
   await checker.enqueue([false], isRefused ? failing("not_applied") : answering(null)).catch(
     () => {},
   );
-  const listener = { leaseMs: 4_000, aliveMs, writes: new Map() };
+  const listener = { leaseMs: 4_000, aliveMs, writes: new Map(), outages: [] };
   for (let at = 0; at < deliveries; at++) {
     checker.onDelivery(0, { listener, atMs: at * 10_000, heldMs, isHandled: true });
   }

@@ -18,7 +18,15 @@ export interface Listener {
   /** The last time at which it was seen alive; infinite once it has stopped in order. */
   aliveMs: number;
   /** The time from the first attempt of each write to its success, by its idempotency key. */
-  readonly writes: Map<string, { readonly fromMs: number; toMs: number }>;
+  readonly writes: Map<string, Span>;
+  /** The times from a failed request to the next response of any node. Writes then wait unsent. */
+  readonly outages: Span[];
+}
+
+/** A time that may not have ended yet. */
+export interface Span {
+  readonly fromMs: number;
+  toMs: number;
 }
 
 /** One call of a handler. */
@@ -94,7 +102,9 @@ export class QueueChecker {
 /** Whether a lease may have ended between two deliveries: a listener has died, or had a slow write. */
 function mayHaveLapsed(first: Delivery, second: Delivery): boolean {
   const slowMs = first.listener.leaseMs / 4;
-  const writes = [...first.listener.writes.values(), ...second.listener.writes.values()];
+  const writes = [first, second].flatMap((
+    { listener },
+  ) => [...listener.writes.values(), ...listener.outages]);
   return first.listener.aliveMs < second.atMs ||
     writes.some(({ fromMs, toMs }) =>
       toMs - fromMs >= slowMs && fromMs <= second.atMs && toMs >= first.atMs - slowMs
