@@ -154,6 +154,7 @@ export const LIVENESS_MARKS = [
   "a node with a hung disk is named",
   "a member heals",
   "a lock changes hands",
+  "a client's write succeeds after its share of the time",
 ] as const;
 
 /** A situation of any of these lists. */

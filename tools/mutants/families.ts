@@ -12,6 +12,7 @@ import { KV, KV_EXCUSED } from "./families/kv.ts";
 import { LIMITS } from "./families/limits.ts";
 import { LOCAL_STATE } from "./families/local_state.ts";
 import { MEMBERSHIP, MEMBERSHIP_EXCUSED } from "./families/membership.ts";
+import { PATIENCE } from "./families/patience.ts";
 import { PROPOSAL_BUGS } from "./families/proposals.ts";
 import { NODES } from "./families/nodes.ts";
 import { READS, READS_EXCUSED } from "./families/reads.ts";
@@ -55,6 +56,7 @@ export const FAMILIES: Families = {
   contents: { title: "Comparison of contents", mutants: CONTENTS, excused: [] },
   slow_links: { title: "Slow links", mutants: SLOW_LINKS, excused: [] },
   slowness: { title: "Slowness that lasts", mutants: SLOWNESS, excused: [] },
+  patience: { title: "Clients of slow nodes", mutants: PATIENCE, excused: [] },
   kv: { title: "The store", mutants: KV, excused: KV_EXCUSED },
   limits: { title: "Sizes and quotas", mutants: LIMITS, excused: [] },
   access: { title: "Tokens, roles and the audit", mutants: ACCESS, excused: [] },

@@ -9,7 +9,7 @@ import type { Machine } from "../site/machine.ts";
 export const WRITTEN = "liveness/";
 
 /** The default timeout of a node. */
-const REQUEST_MS = 5_000;
+export const REQUEST_MS = 5_000;
 
 /** The mean time between two requests. */
 const PAUSE_MS = 150;

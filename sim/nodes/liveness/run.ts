@@ -1,8 +1,8 @@
 // One run under lasting slowness. The storms of ../run.ts check progress only after their faults have
 // ended, so they pass a cluster that takes a slow member for dead. Here the slowness stays, and:
 //
-// - I87: While one leader stays, every request at a node of the core succeeds. Watches advance, and a lock
-//   passes on.
+// - I87: While one leader stays, every request at a node of the core succeeds. So does every write of a real
+//   client that has as much time. Watches advance, and a lock passes on.
 // - I88: Terms stop growing. A leader in a core of equal disks keeps its term.
 // - I89: A node whose disk hangs is live but not ready, and `health` names it. It names no node of the core.
 //
@@ -22,6 +22,7 @@ import type { Machine } from "../site/machine.ts";
 import { VirtualCluster } from "../site/virtual_cluster.ts";
 import { reportOf, type RunOptions, Storm } from "../storm.ts";
 import { World } from "../world/world.ts";
+import { Programs } from "./programs.ts";
 import { sendRequests } from "./requests.ts";
 import { HAPPENINGS, Slowness } from "./slowness.ts";
 import { Waiters } from "./waiters.ts";
@@ -64,16 +65,18 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   const site = new VirtualCluster(world, plan);
   const storm = new Storm(site, []);
   const load = new VirtualLoad(site, "first");
+  const programs = new Programs(storm.operator);
   let succeeded = 0;
   await world.run(async () => {
     await storm.finish("founding", found);
     if (plan.faults.includes("lost-disk")) await storm.finish("healing", heal);
     await storm.finish("preparation", (job) => load.prepare(job));
-    succeeded = await liveSlowly(storm.operator, load);
+    succeeded = await liveSlowly(storm.operator, { load, programs });
     await storm.calmDown(load);
     load.end();
     await checkAgreement(site);
     await storm.finish("judgement", (job) => load.judge(job));
+    await storm.finish("audit", (job) => programs.judge(job));
   });
   return reportOf(world, { seed, plan, answered: succeeded + load.answered });
 }
@@ -109,11 +112,15 @@ async function untilLinked(job: Job): Promise<void> {
 }
 
 /** Slows the site down, and checks the promises. Returns the number of requests that have succeeded. */
-async function liveSlowly(operator: Operator, load: VirtualLoad): Promise<number> {
+async function liveSlowly(
+  operator: Operator,
+  { load, programs }: { readonly load: VirtualLoad; readonly programs: Programs },
+): Promise<number> {
   const { site, site: { world } } = operator;
   const slowness = new Slowness(site);
   const waiters = new Waiters(operator, [...slowness.core, ...slowness.machinesWith("hung-disk")]);
   await waiters.start();
+  await programs.start(slowness.core);
   let isOver = false;
   world.spawn(async () => {
     const dice = world.diceFor("steps");
@@ -122,16 +129,20 @@ async function liveSlowly(operator: Operator, load: VirtualLoad): Promise<number
       await world.sleep(dice.waitMs(STEP_MS));
     }
   });
-  const succeeded = await checkRequests(operator, slowness);
+  const succeeded = await checkRequests(operator, { slowness, programs });
   await waiters.check();
   await checkReports(operator, slowness);
   isOver = true;
+  programs.end();
   await slowness.end();
   return succeeded;
 }
 
 /** Begins the slowness, and sends rounds of requests until one has had a single leader. */
-async function checkRequests(operator: Operator, slowness: Slowness): Promise<number> {
+async function checkRequests(
+  operator: Operator,
+  { slowness, programs }: { readonly slowness: Slowness; readonly programs: Programs },
+): Promise<number> {
   const { site, site: { world, store, plan, members } } = operator;
   const { core } = slowness;
   const first = { leader: site.leader!, term: store.term };
@@ -142,10 +153,11 @@ async function checkRequests(operator: Operator, slowness: Slowness): Promise<nu
   for (;;) {
     const { leader, store: { term } } = site;
     if (leader && slowness.machinesWith("bad-link").includes(leader)) leader.kill();
-    const { succeeded, failures } = await sendRequests(operator, {
-      machines: core,
-      durationMs: ROUND_MS,
-    });
+    const outcomes = await Promise.all([
+      sendRequests(operator, { machines: core, durationMs: ROUND_MS }),
+      programs.write(ROUND_MS),
+    ]);
+    const failures = outcomes.flatMap((each) => each.failures);
     if (store.term > first.term + newTermsMax) {
       world.fail("steadyTerms", `The term was ${first.term}\n${site.describe()}`);
     }
@@ -160,7 +172,7 @@ async function checkRequests(operator: Operator, slowness: Slowness): Promise<nu
     ) {
       world.hit("a leader gives way to faster disks");
     }
-    return succeeded;
+    return outcomes[0].succeeded + outcomes[1].succeeded;
   }
 }
 

@@ -1,0 +1,147 @@
+// Programs that write through the real clients while the slowness lasts. Each write has a key of its own, so
+// the store shows in the end whether its outcome was true.
+//
+// - A patient program knows the core, and gives a write little more time than a single request gets. So its
+//   writes succeed only if it waits for a first attempt that is overdue.
+// - A hasty program knows all machines, waits for DNS before each connection, and gives up at any time.
+
+import { connect, KvError, type Outcome } from "@raftkv/client";
+import { openKv } from "@raftkv/denokv";
+import { connectOptionsOf } from "../clients/native_client.ts";
+import type { Program } from "../clients/store_client.ts";
+import type { Job, Operator } from "../operator/operator.ts";
+import type { Machine } from "../site/machine.ts";
+import { Process } from "../world/process.ts";
+import { type Outcomes, REQUEST_MS } from "./requests.ts";
+
+const INTERFACES = ["HTTP", "WebSocket", "Deno KV"] as const;
+
+/** A patient write may also have to open a connection. */
+const PATIENT_MS = REQUEST_MS + 1_000;
+
+/** The mean time between two writes of all programs. */
+const PAUSE_MS = 500;
+
+const HASTY_ADDRESS = "10.3.0.1";
+
+/** Counters in the store, through one interface. */
+interface Counters {
+  add(key: string): Promise<unknown>;
+  read(key: string): Promise<number>;
+}
+
+interface Writer {
+  readonly what: string;
+  readonly isPatient: boolean;
+  readonly process: Process;
+  readonly counters: Counters;
+  /** The same counters, through a client that has enough time. */
+  readonly audited: Counters;
+}
+
+interface Write {
+  readonly writer: Writer;
+  readonly key: string;
+  readonly outcome: Outcome | "applied";
+}
+
+/** The writing programs of one run. */
+export class Programs {
+  readonly #operator: Operator;
+  readonly #writers: Writer[] = [];
+  readonly #writes: Write[] = [];
+  #count = 0;
+
+  constructor(operator: Operator) {
+    this.#operator = operator;
+  }
+
+  /** Starts the programs. The patient ones open their sessions, which takes a write of its own. */
+  async start(core: readonly Machine[]): Promise<void> {
+    const { world, network, members } = this.#operator.site;
+    const dice = world.diceFor("programs");
+    network.lookupsMs.set(HASTY_ADDRESS, dice.logUniform(1, 5_000));
+    for (const kind of INTERFACES) {
+      const audited = await countersOf(kind, this.#operator.programFor(urlsOf(core), 60_000));
+      for (const isPatient of [true, false]) {
+        const program = isPatient
+          ? this.#operator.programFor(urlsOf(core), PATIENT_MS)
+          : this.#operator.programFor(urlsOf(members), Math.round(dice.logUniform(300, 10_000)));
+        const process = new Process(world, isPatient ? program.process.address : HASTY_ADDRESS);
+        const counters = await countersOf(kind, { ...program, process });
+        const what = `${isPatient ? "A patient" : "A hasty"} write over ${kind}`;
+        this.#writers.push({ what, isPatient, process, counters, audited });
+        if (isPatient) await counters.add("first");
+      }
+    }
+  }
+
+  /** Writes for a while, and returns the ends of the patient writes. */
+  async write(durationMs: number): Promise<Outcomes> {
+    const { world } = this.#operator.site;
+    const dice = world.diceFor(`programs at ${world.nowMs}`);
+    const outcomes: Outcomes = { succeeded: 0, failures: [] };
+    const pending: Promise<void>[] = [];
+    for (const endMs = world.nowMs + durationMs; world.nowMs < endMs;) {
+      pending.push(this.#writeOnce(dice.pick(this.#writers)!, outcomes));
+      await world.sleep(dice.waitMs(PAUSE_MS));
+    }
+    await Promise.all(pending);
+    return outcomes;
+  }
+
+  /** Ends the programs. */
+  end(): void {
+    for (const { process } of this.#writers) process.kill({ isPowerCut: false });
+  }
+
+  /** Compares each outcome with the store. */
+  async judge({ site: { world } }: Job): Promise<void> {
+    await Promise.all(this.#writes.map(async ({ writer: { what, audited }, key, outcome }) => {
+      const times = await audited.read(key);
+      const told = `${what} of ${key} was ${outcome}, and took effect ${times} times`;
+      if (times > 1) world.fail("exactlyOnce", told);
+      if (times === 0 && outcome === "applied") world.fail("acknowledged", told);
+      if (times > 0 && outcome === "not_applied") world.fail("phantom", told);
+    }));
+  }
+
+  async #writeOnce(writer: Writer, outcomes: Outcomes): Promise<void> {
+    const { world } = this.#operator.site;
+    const key = `${this.#count++}`;
+    const sentMs = world.nowMs;
+    try {
+      await writer.counters.add(key);
+      this.#writes.push({ writer, key, outcome: "applied" });
+      outcomes.succeeded++;
+      if (writer.isPatient && world.nowMs - sentMs > PATIENT_MS / 3) {
+        world.hit("a client's write succeeds after its share of the time");
+      }
+    } catch (error) {
+      if (!(error instanceof KvError)) throw error;
+      this.#writes.push({ writer, key, outcome: error.outcome });
+      if (writer.isPatient) {
+        outcomes.failures.push(`${writer.what}, ${Math.round(sentMs)} ms: ${error.message}`);
+      }
+    }
+  }
+}
+
+function urlsOf(machines: Iterable<Machine>): readonly string[] {
+  return Array.from(machines, ({ url }) => url);
+}
+
+async function countersOf(kind: typeof INTERFACES[number], program: Program): Promise<Counters> {
+  if (kind === "Deno KV") {
+    const kv = await openKv({ ...connectOptionsOf(program), discover: false, database: "slow" });
+    return {
+      add: (key) => kv.atomic().sum([key], 1n).commit(),
+      read: async (key) => Number((await kv.get<{ value: bigint }>([key])).value?.value ?? 0),
+    };
+  }
+  const kv = connect({ ...connectOptionsOf(program, kind), discover: false });
+  return {
+    add: (key) => kv.increment(`programs/${key}`),
+    read: async (key) => Number((await kv.get(`programs/${key}`))?.value ?? 0),
+  };
+}

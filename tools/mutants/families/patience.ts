@@ -1,0 +1,146 @@
+// Bugs by which a client takes a slow node for a dead one, or loses track of a write's attempts.
+
+import { livenessSeeds, type Mutant } from "../mutant.ts";
+
+const ATTEMPTS = "client/request/attempts_test.ts";
+const CHANNEL = "client/connection/channel_test.ts";
+
+/** All of them. */
+export const PATIENCE: readonly Mutant[] = [
+  {
+    row: "own 400",
+    bug: "a client ends an attempt when it is overdue",
+    file: "client/request/attempts.ts",
+    anchor: "    attempt.isOverdue = true;\n",
+    replacement: "    attempt.isOverdue = true;\n    attempt.ending.abort(ENDINGS.replaced);\n",
+    killer: livenessSeeds(["I87"], { only: ["slow-disks", "equal-disks", "slow-links"] }),
+  },
+  {
+    row: "own 401",
+    bug: "a refusal counts without the attempt that is still open",
+    file: "client/request/attempts.ts",
+    anchor: 'decision.kind !== "timeout" && this.#pending.size > 0',
+    replacement: 'decision.kind !== "timeout" && this.#pending.size > 2',
+    killer: {
+      harness: "test",
+      file: ATTEMPTS,
+      name: "beside an open attempt leaves the outcome unknown",
+    },
+  },
+  {
+    row: "own 402",
+    bug: "a write that times out with an open attempt is reported as not applied",
+    file: "client/request/attempts.ts",
+    anchor: 'this.#mayBeApplied ||= this.#kind !== "read" &&',
+    replacement: 'this.#mayBeApplied ||= reason === undefined && this.#kind !== "read" &&',
+    killer: livenessSeeds(["I21"], { only: ["slow-disks", "equal-disks", "slow-links"] }),
+  },
+  {
+    row: "own 403",
+    bug: "a third attempt replaces one although no node has a leader",
+    file: "client/request/attempts.ts",
+    anchor: "    if (this.#lacksLeaderAt(endpoint)) return;\n",
+    replacement: "",
+    killer: {
+      harness: "test",
+      file: ATTEMPTS,
+      name: "a write in a cluster without a leader is certainly not applied",
+    },
+  },
+  {
+    row: "own 404",
+    bug: "a third attempt always replaces the oldest",
+    file: "client/request/open_attempt.ts",
+    anchor: "!(older.isHeard() || older.isNodeUp) ||",
+    replacement: "older !== newer ||",
+    killer: {
+      harness: "test",
+      file: ATTEMPTS,
+      name: "a request that needs 8 of its 10 seconds succeeds",
+    },
+  },
+  {
+    row: "own 405",
+    bug: "a dial ends with the attempt that has begun it",
+    file: "client/connection/http.ts",
+    anchor: 'return request === "read" || ',
+    replacement: "return ",
+    killer: {
+      harness: "test",
+      file: CHANNEL,
+      name: "a dial outlives the attempts that wait for it",
+    },
+  },
+  {
+    row: "own 406",
+    bug: "the attempt that loses takes its connection along",
+    file: "client/connection/http.ts",
+    anchor: "signal.reason === ENDINGS.needless",
+    replacement: "false",
+    killer: {
+      harness: "test",
+      file: CHANNEL,
+      name: "a slow cluster gets no more connections as time goes on",
+    },
+  },
+  {
+    row: "own 407",
+    bug: "a dial keeps an idle process alive",
+    file: "client/connection/limits.ts",
+    anchor: " || idleMs >= PATIENCE_MS",
+    replacement: "",
+    killer: {
+      harness: "test",
+      file: CHANNEL,
+      name: "an idle client soon has no timer and no dial left",
+    },
+  },
+  {
+    row: "own 408",
+    bug: "watches wait on a silent socket although its node responds",
+    file: "client/connection/channel.ts",
+    anchor: "      sockets?.maybeCloseDead(",
+    replacement: "      (null as typeof sockets)?.maybeCloseDead(",
+    killer: {
+      harness: "test",
+      file: CHANNEL,
+      name: "the watches of a socket that is lost move to one new socket",
+    },
+  },
+  {
+    row: "own 409",
+    bug: "lookups pile up while DNS is silent",
+    file: "client/connection/http_channel.ts",
+    anchor: "!mayBeConnected && lookups.obstacleOf(this.#endpoint) !== null",
+    replacement: "!mayBeConnected && !lookups",
+    killer: {
+      harness: "test",
+      file: CHANNEL,
+      name: "a silent node is not dialed again while its lookup has no answer",
+    },
+  },
+  {
+    row: "own 410",
+    bug: "one lost request holds back a node that responds",
+    file: "client/connection/http_channel.ts",
+    anchor: "this.#isDown ||= this.#responses === responses",
+    replacement: "this.#isDown = this.#responses >= responses",
+    killer: {
+      harness: "test",
+      file: CHANNEL,
+      name: "a node that responds on one connection is not held back",
+    },
+  },
+  {
+    row: "own 411",
+    bug: "all clients move to the next node of their list",
+    file: "client/nodes/endpoint_picker.ts",
+    anchor: "Math.floor(this.#random() * choice.length)",
+    replacement: "0",
+    killer: {
+      harness: "test",
+      file: "client/nodes/endpoint_picker_test.ts",
+      name: "clients that leave a node spread over those that are up",
+    },
+  },
+];
