@@ -221,6 +221,8 @@ Deno.test("a node that responds on one connection is not held back by a dial wit
       time.after(50, () => void kv.put("b", 1, { timeoutMs: 900 }).catch(() => {}));
     }
     await time.run(writing);
+    // The other request gives up in such a pause.
+    await time.pass(100);
   }
   assert(network.dials > 1);
   assertEquals(network.cluster.arrivals.filter(({ path }) => path === "/health"), []);
