@@ -3,6 +3,7 @@
 // A node is down from the end of an exchange in whose whole time nothing has arrived from it, until its next
 // response. Requests then wait for a probe, which outlives them and leaves an open connection behind.
 
+import { LimitError } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
 import {
   type AttemptFailure,
@@ -201,6 +202,6 @@ export class HttpChannel {
 
   #end(running: Running): void {
     this.#ownerless.delete(running);
-    running.connection.abort(new DOMException("No response in time", "TimeoutError"));
+    running.connection.abort(new LimitError());
   }
 }

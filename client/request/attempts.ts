@@ -139,7 +139,7 @@ export class Attempts<T> {
     const { endpoints, discovery } = this.#context;
     const open = this.#open;
     if (this.#kind === "admin" && open.length > 0) {
-      this.#pending.forEach(({ ending }) => ending.abort(outOfTime()));
+      this.#pending.forEach(({ ending }) => ending.abort(new LimitError()));
       return;
     }
     for (const attempt of open) if (!attempt.isOverdue) this.#onOverdue(attempt);
@@ -275,7 +275,7 @@ export class Attempts<T> {
   }
 
   async #onDeadline(): Promise<Served<T>> {
-    for (const { ending } of this.#pending) ending.abort(outOfTime());
+    for (const { ending } of this.#pending) ending.abort(new LimitError());
     const served = await this.#awaitResults();
     if (served === undefined) throw this.#timeout();
     return served;
@@ -378,8 +378,4 @@ export class Attempts<T> {
     const { stores } = this.#context.endpoints;
     if (stores.split !== null) throw splitErrorOf(stores, this.#outcome);
   }
-}
-
-function outOfTime(): LimitError {
-  return new LimitError("No response in time", "TimeoutError");
 }

@@ -5,8 +5,12 @@ import type { Timers } from "./timers.ts";
 /** The result of {@linkcode RequestScope.limit} if the work did not finish in time. */
 export const TIMED_OUT: unique symbol = Symbol("out of time");
 
-/** The reason of the signal of {@linkcode RequestScope.limit} when its own time is over. */
-export class LimitError extends DOMException {}
+/** The reason of a signal that was aborted because the time of its work is over. */
+export class LimitError extends DOMException {
+  constructor() {
+    super("No response in time", "TimeoutError");
+  }
+}
 
 /**
  * The time limit starts when it is created. It does not use `AbortSignal.any`, which in several
@@ -87,7 +91,7 @@ export class RequestScope {
     this.signal.addEventListener("abort", giveUp, { once: true });
     const cancel = this.#timers.after(Math.max(0, limitMs), () => {
       late = true;
-      attempt.abort(new LimitError("No response in time", "TimeoutError"));
+      attempt.abort(new LimitError());
     });
     try {
       const result = await work(attempt.signal);
