@@ -1,5 +1,6 @@
 // The counters of a node. Its parts write them, and `/metrics` reads them.
 
+import { ClientMonitor, type ClientMonitorOptions } from "./client_monitor.ts";
 import { DiskGauge } from "./disk_gauge.ts";
 import type { NodeEvent } from "./node_events.ts";
 import { Onsets } from "./onsets.ts";
@@ -14,12 +15,15 @@ import type { Clock, Host, MemoryLimits } from "../host/host.ts";
 interface MonitorOptions extends Partial<Pick<Monitor, "memoryLimits" | "onRequest">> {
   /** Receives the beginning and the end of each stall. */
   readonly onEvent?: (event: NodeEvent) => void;
+  /** Names the tokens of clients. Without it, none is valid. */
+  readonly tokenNameOf?: ClientMonitorOptions["tokenNameOf"];
 }
 
 /** The counters of one node. */
 export class Monitor implements RequestLog {
   readonly fsync = new Histogram();
   readonly apply = new Histogram();
+  readonly clients: ClientMonitor;
   readonly disk: DiskGauge;
   /** The limits of the process. */
   readonly memoryLimits: MemoryLimits;
@@ -40,6 +44,8 @@ export class Monitor implements RequestLog {
     this.memoryLimits = options.memoryLimits ?? host.resources.memoryLimits();
     this.onRequest = options.onRequest ?? null;
     this.#clock = host.clock;
+    const { tokenNameOf = () => undefined } = options;
+    this.clients = new ClientMonitor({ clock: host.clock, tokenNameOf });
     this.disk = new DiskGauge(host);
     this.onsets = new Onsets(host.clock);
     this.stalls = new Stalls((event) => options.onEvent?.(event));

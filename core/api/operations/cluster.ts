@@ -443,6 +443,18 @@ export const CLUSTER_SHAPES = {
     /** The mean time to write and sync a batch of the log; null without any. */
     fsyncMs: "number | null",
   },
+  ClientLoad: {
+    /** A valid `token`, a `certificate` without roles, else an `address`; or the sum of all `others`. */
+    kind: "'token' | 'certificate' | 'address' | 'others'",
+    /** The token's name, the common name or the IP address; empty for `others` and without an address. */
+    name: "string",
+    /** Its requests in the last five to ten seconds, with refused ones and each message of a stream. */
+    requestsPerSecond: "number",
+    /** Its open connections. */
+    connections: "integer",
+    /** Its open watches. */
+    watches: "integer",
+  },
   Probe: { status: "'ok' | 'unavailable'", reason: "string?" },
   Event: "NodeEvent | MemoryEvent | LeaderEvent | PeerUpEvent | PeerDownEvent",
   NodeEvent: {
