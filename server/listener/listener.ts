@@ -39,6 +39,7 @@ import { WebSocketServer } from "./websocket_server.ts";
 import { PEER_PATH } from "@raftkv/transport";
 import { GrpcError, type GrpcHandler, refuseCall, STATUS } from "./grpc.ts";
 import { type Client, failureResponse, type HttpHandler, type HttpRequest } from "./message.ts";
+import type { ClientConnection } from "../monitor/client_monitor.ts";
 import { type Accepted, TlsServer } from "./tls_server.ts";
 import { TlsStream } from "./tls_stream.ts";
 import { upgradeFailure } from "./websocket_upgrade.ts";
@@ -57,6 +58,7 @@ export function listen(options: ListenerOptions): Listener {
 class PortListener implements Listener {
   readonly host: string;
   readonly port: number;
+  readonly clients = new Set<ClientConnection>();
   readonly #options: ListenerOptions;
   readonly #port: Port;
   readonly #connections: Connections;
@@ -165,10 +167,12 @@ class PortListener implements Listener {
     address: string,
   ): Promise<void> {
     const { host, limits, budget, handleGrpc: handleCall } = this.#options;
+    const source = { address, credential: "" };
     const identified = <Request extends Client>(request: Request): Request => {
       request.address = address;
       request.isSecure = isSecure;
       request.commonName = commonName;
+      request.source = source;
       return request;
     };
     const handle: HttpHandler = (request) => {
@@ -194,6 +198,7 @@ class PortListener implements Listener {
     };
     const connection = new Http1Connection(stream, options);
     this.#connections.add(connection);
+    this.clients.add(source);
     let isHandedOver = false;
     try {
       const request = await connection.serve();
@@ -217,6 +222,7 @@ class PortListener implements Listener {
     } finally {
       if (!isHandedOver) connection.terminate();
       this.#connections.delete(connection);
+      this.clients.delete(source);
     }
   }
 

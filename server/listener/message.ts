@@ -2,6 +2,7 @@
 
 import { LIMITS } from "@raftkv/core";
 import { type ApiError, FAILURES } from "@raftkv/core/api";
+import type { ClientConnection } from "../monitor/client_monitor.ts";
 import { failureBody, ReplayedFailure } from "../service/calls/error_response.ts";
 
 /** The client of a request, as its connection shows it. */
@@ -14,6 +15,8 @@ export interface Client {
   commonName?: string | null;
   /** Stands for that connection, if it serves many requests at a time. */
   readonly connection?: object;
+  /** That connection in the listener's set of clients. */
+  source?: ClientConnection;
 }
 
 /** A request with its whole body. */

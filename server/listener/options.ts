@@ -9,6 +9,7 @@ import type { ClientSocket } from "./client_socket.ts";
 import type { Credentials } from "../auth/credentials.ts";
 import type { ByteBudget } from "../flow/mod.ts";
 import type { Host, PortAddress } from "../host/host.ts";
+import type { ClientConnection } from "../monitor/client_monitor.ts";
 
 export { LISTENER_LIMITS, type ListenerLimits } from "../config/connection_limits.ts";
 
@@ -20,6 +21,8 @@ export interface Listener {
   readonly port: number;
   /** The number of open connections. */
   readonly connections: number;
+  /** The open connections of HTTP/1.1 and HTTP/2. One that becomes a WebSocket leaves the set. */
+  readonly clients: ReadonlySet<ClientConnection>;
 
   /**
    * Accepts no more connections, waits for pending requests, and closes all connections after
