@@ -14,7 +14,7 @@ import { auditHandler, CLUSTER_HANDLERS } from "./cluster_handlers.ts";
 import type { ApiErrorHandler, RouteHandler } from "./context.ts";
 import { cors } from "./cors.ts";
 import { type DenoKvOptions, denoKvRoutes } from "./deno_kv_routes.ts";
-import { etcdRoutes, refuserOf } from "./etcd_routes.ts";
+import { etcdRoutes, foreignPathsOf } from "./etcd_routes.ts";
 import { authenticate, both } from "./middleware.ts";
 import { getPath } from "./mounting.ts";
 import { operationRoutes } from "./operation_routes.ts";
@@ -61,8 +61,7 @@ export function createApp(
   const onError = errorHandler(onInternalError);
   const handlerOf = ({ name }: Route) => HANDLERS[name] ?? operationHandler;
   const app = new Hono({ getPath });
-  const refuse = etcd === undefined ? replyFailure : refuserOf(etcd);
-  app.use(both(cors(origins), authenticate(services, refuse)));
+  app.use(both(cors(origins), authenticate(services, etcd && foreignPathsOf(etcd))));
 
   for (const routes of Map.groupBy(ROUTES, ({ subject }) => subject).values()) {
     app.route("/", operationRoutes(routes, { handlerOf, monitor, onError }));

@@ -22,7 +22,7 @@ import { ETCD_ERRORS, type GrpcError, grpcErrorOf, httpStatusOf } from "../etcd/
 import { textOfBody } from "../json/request_body.ts";
 import { messageOf } from "./adapter.ts";
 import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler, ClusterContext } from "./context.ts";
-import { allow, measured, withBody } from "./middleware.ts";
+import { allow, type ForeignPaths, measured, withBody } from "./middleware.ts";
 import { bodyInPieces, wholeRequest } from "./large_response.ts";
 import { reply, replyBytes, replyFailure } from "./response.ts";
 import { piecesOfText } from "../flow/mod.ts";
@@ -46,9 +46,6 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
   for (const version of GATEWAY_PREFIXES) {
     app.post(`${version}/*`, async (c) => {
       const request = c.get("raftkv");
-      const { address } = request.caller;
-      const caller = dispatcher.callerOf(metadataOf(c), messageOf(c.req.raw) ?? { address });
-      c.set("raftkv", { ...request, caller });
       const route = routes.get(request.path.slice(version.length));
       if (route === undefined) return fail(c, dispatcher, unimplemented(request.path));
       return await route(c);
@@ -58,17 +55,20 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
   return app;
 }
 
-/** Returns the responder to requests that the listener could not read: in etcd's form at the gateway. */
-export function refuserOf(
-  dispatcher: Dispatcher,
-): (c: ClusterContext, failure: ApiError) => Response {
-  return (c, failure) => {
-    const { path } = c.get("raftkv");
-    const isAtGateway = GATEWAY_PREFIXES.some((version) => path.startsWith(`${version}/`));
-    return isAtGateway && failure.code === "body_too_large"
-      ? fail(c, dispatcher, failure)
-      : replyFailure(c, failure);
+/** Returns the paths of the gateway, where tokens and failures have etcd's form. */
+export function foreignPathsOf(dispatcher: Dispatcher): ForeignPaths {
+  return {
+    callerAt: (path, request, client) =>
+      isAtGateway(path) ? dispatcher.callerOf(metadataOf(request), client) : null,
+    refuse: (c, failure) =>
+      isAtGateway(c.get("raftkv").path) && failure.code === "body_too_large"
+        ? fail(c, dispatcher, failure)
+        : replyFailure(c, failure),
   };
+}
+
+function isAtGateway(path: string): boolean {
+  return path.startsWith("/v3") && GATEWAY_PREFIXES.some((each) => path.startsWith(`${each}/`));
 }
 
 /** Creates the gateway of a node that is still starting. It refuses each call in etcd's form. */
@@ -87,8 +87,8 @@ const ALREADY_CHECKED = () => null;
 const LATE_MESSAGE_MS = 5_000;
 const JSON_TYPE = { type: "application/json" };
 
-function metadataOf({ req }: ApiContext): Metadata {
-  return { get: (name) => req.header(`grpc-metadata-${name}`) ?? req.header(name) };
+function metadataOf({ headers }: Request): Metadata {
+  return { get: (name) => headers.get(`grpc-metadata-${name}`) ?? headers.get(name) ?? undefined };
 }
 
 /** Serves a call. The head of a stream waits for its first message, so that an error has its status. */
@@ -97,7 +97,7 @@ async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): P
   const method: Method = METHODS[name];
   const implementation = dispatcher.implementationOf(name);
   const text = textOfBody(body);
-  const call = dispatcher.open(name, caller, metadataOf(c));
+  const call = dispatcher.open(name, caller, metadataOf(c.req.raw));
   let isStreaming = false;
   try {
     const request = method.kind === "bidirectional"
@@ -143,9 +143,13 @@ async function* requestsOf(
     readonly dispatcher: Dispatcher;
   },
 ): AsyncGenerator<Message> {
-  const { scheduler } = dispatcher.service.host;
+  const { host: { scheduler }, monitor } = dispatcher.service;
+  let isFirst = true;
   try {
     for (const part of splitJson(text)) {
+      // The first message has counted as the request of HTTP.
+      if (!isFirst) monitor.clients.onRequest(call.caller);
+      isFirst = false;
       yield await requestOf(method, part, dispatcher);
       if (part.length < text.length && scheduler.isSpent) await scheduler.pause();
     }

@@ -7,7 +7,7 @@ import { ByteWriter } from "@raftkv/core/codec";
 import { decodeAcceptedStore, isOtherStore } from "@raftkv/core/identity/internal";
 import type { Caller } from "@raftkv/core/kv";
 import { bearerIn, requestIdOf } from "../auth/tokens.ts";
-import { bodyBytesMaxOf } from "../listener/message.ts";
+import { bodyBytesMaxOf, type Client } from "../listener/message.ts";
 import { targetFailure } from "../listener/request_target.ts";
 import type { RouteMonitor } from "../monitor/route_monitor.ts";
 import { requireToken } from "../service/calls/service_call.ts";
@@ -34,26 +34,35 @@ export function both(
   return (c, next) => outer(c, () => inner(c, next));
 }
 
+/** The ways in which the paths of another protocol differ from the API's own. */
+export interface ForeignPaths {
+  /** Returns the caller of a request to one of these paths; null for any other path. */
+  readonly callerAt: (path: string, request: Request, client: Client) => Caller | null;
+  /** Responds to a request that the listener could not read. */
+  readonly refuse: (c: ClusterContext, failure: ApiError) => Response;
+}
+
+const NO_FOREIGN_PATHS: ForeignPaths = { callerAt: () => null, refuse: replyFailure };
+
 /**
- * Identifies the caller by its bearer token or its certificate, and refuses a request that is malformed or
- * meant for another store. Permissions depend on the keys in a request, so `execute` checks them, for
- * WebSockets too.
+ * Identifies the caller by its bearer token or its certificate, counts its request, and refuses one that is
+ * malformed or meant for another store. Permissions depend on the keys in a request, so `execute` checks
+ * them, for WebSockets too.
  */
 export function authenticate(
   { service, admin, reports }: Services<ServingNode>,
-  refuse: (c: ClusterContext, failure: ApiError) => Response = replyFailure,
+  { callerAt, refuse }: ForeignPaths = NO_FOREIGN_PATHS,
 ): InnerMiddleware {
   return (c, next) => {
     const { raw } = c.req;
     const message = messageOf(raw);
-    const caller = callerOf(
-      service,
-      message ?? { headers: raw.headers, address: c.env?.remoteAddr?.hostname },
-    );
     const target = rawTargetOf(raw);
     const base = baseOf(c, target.path);
     const path = target.path.slice(base.length);
     const { query } = target;
+    const client = message ?? { headers: raw.headers, address: c.env?.remoteAddr?.hostname ?? "" };
+    const caller = callerAt(path, raw, client) ?? callerOf(service, client);
+    service.monitor.clients.onRequest(caller, message?.source);
     c.set("raftkv", { service, admin, reports, caller, base, path, query, body: NO_BYTES });
     const failure = (message === undefined ? targetFailure(path) : message.failure) ??
       storeFailure(service, (message ?? raw).headers.get("accept") ?? "");

@@ -25,6 +25,7 @@ export async function openWatch(
   );
   await read(call, { needs: keys, respond: () => {} });
   const session = new WatchSession(service, caller, NO_EVENTS);
+  session.countWatches = () => 1;
   const next = machine.revision + 1;
   for (const [id, { key }] of keys.entries()) {
     session.add({ id, session, start: key, end: keyAfter(key), next, ...ANY_CHANGE });

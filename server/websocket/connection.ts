@@ -90,7 +90,10 @@ export class Connection {
       budget,
       frameMessagesMax: options.limits.frameMessagesMax,
       onMessage: (message, frame) => this.#onMessage(message, frame),
-      onUnreadable: (thrown) => this.#fail(null, thrown),
+      onUnreadable: (thrown) => {
+        this.#countRequest();
+        this.#fail(null, thrown);
+      },
       onOverloaded: () => this.close(1013, "The node is overloaded"),
       onDrained: () => this.#resume(),
     });
@@ -104,6 +107,11 @@ export class Connection {
   /** About how many bytes the client has not read, with the values of responses that are being written. */
   get unreadBytes(): number {
     return this.#outgoing.unreadBytes + this.#writingBytes;
+  }
+
+  /** The client, as its handshake or its last `authenticate` names it. */
+  get caller(): Caller {
+    return this.#caller;
   }
 
   /** The size of the pending requests. */
@@ -181,7 +189,14 @@ export class Connection {
       this.#startRequest(id, operation, { fields, frame });
     } catch (thrown) {
       this.#fail(id, thrown);
+    } finally {
+      // Not earlier, so that `authenticate` counts for the token that it brings.
+      this.#countRequest();
     }
+  }
+
+  #countRequest(): void {
+    this.#options.service.monitor.clients.onRequest(this.#caller);
   }
 
   #startRequest(

@@ -54,6 +54,7 @@ export class ConnectionWatches {
     this.#service = service;
     this.#outgoing = outgoing;
     this.#session = new WatchSession(service, caller, FORMAT);
+    this.#session.countWatches = () => this.size;
   }
 
   get size(): number {

@@ -36,6 +36,9 @@ export class WebSocketConnections {
     this.#options = options;
     this.#limits = options.limits ?? WEBSOCKET_LIMITS;
     this.#allUnreadBytesMax = options.allUnreadBytesMax ?? service.budget.sizeBytes;
+    service.monitor.clients.addConnections(() =>
+      this.#connections.values().map(({ caller }) => caller)
+    );
   }
 
   /** The number of clients. */

@@ -45,9 +45,11 @@ export function grpcHandler(dispatcher: Dispatcher): GrpcHandler {
     });
   }
   return (stream) => {
+    const caller = dispatcher.callerOf(stream.headers, stream);
+    dispatcher.service.monitor.clients.onRequest(caller, stream.source);
     const route = routes.get(stream.path);
     if (route === undefined) return refuseCall(stream, unimplemented(stream.path));
-    return new Exchange(dispatcher, route, stream).serve();
+    return new Exchange(dispatcher, { route, stream, caller }).serve();
   };
 }
 
@@ -63,12 +65,19 @@ class Exchange {
   /** The work since the last pause, in bytes. */
   #workBytes = 0;
 
-  constructor(dispatcher: Dispatcher, route: Route, stream: GrpcStream) {
+  constructor(
+    dispatcher: Dispatcher,
+    { route, stream, caller }: {
+      readonly route: Route;
+      readonly stream: GrpcStream;
+      readonly caller: Caller;
+    },
+  ) {
     this.#dispatcher = dispatcher;
     this.#scheduler = dispatcher.service.host.scheduler;
     this.#route = route;
     this.#stream = stream;
-    this.#caller = dispatcher.callerOf(stream.headers, stream);
+    this.#caller = caller;
     this.#observation = route.monitor.begin(this.#caller, stream);
   }
 
@@ -138,8 +147,13 @@ class Exchange {
   }
 
   async *#requests(): AsyncGenerator<Message> {
+    const { clients } = this.#dispatcher.service.monitor;
+    let isFirst = true;
     try {
       for (let bytes; (bytes = await this.#stream.receive(this.#admit)) !== null;) {
+        // The first message has counted as the call.
+        if (!isFirst) clients.onRequest(this.#caller);
+        isFirst = false;
         if (this.#mustPause(bytes.length)) await this.#scheduler.pause();
         yield decode(this.#route.request, bytes);
       }

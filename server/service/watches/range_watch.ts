@@ -85,6 +85,8 @@ interface Changes {
 export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
   /** The watches by their ids. */
   readonly watches = new Map<RangeWatch["id"], Watch>();
+  /** Returns the number of watches as the client sees them. An interface that groups or splits them sets it. */
+  countWatches = (): number => this.watches.size;
   readonly #node: WatchedNode;
   #caller: Caller;
   readonly #format: WatchFormat<Message>;
@@ -102,6 +104,10 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
     this.#caller = caller;
     this.#format = format;
     node.events.sessions.add(this);
+  }
+
+  get caller(): Caller {
+    return this.#caller;
   }
 
   get isClosed(): boolean {

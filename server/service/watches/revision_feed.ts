@@ -5,6 +5,7 @@ import { EventHistory, type EventQuery, type QuietSpan } from "@raftkv/core/inte
 import type { Key, KvEvent, KvStateMachine, WatchScope } from "@raftkv/core/kv";
 import type { Host } from "../../host/host.ts";
 import { seededRandom } from "../../host/random.ts";
+import type { WatchOwner } from "../../monitor/client_monitor.ts";
 import { type RunOptions, runSteps, STEP_WORK, type Steps } from "../../steps.ts";
 import { ChangeIndex } from "./change_index.ts";
 import { RangeIndex } from "./range_index.ts";
@@ -29,7 +30,7 @@ export class RevisionFeed {
   /** The messages that watches share. */
   readonly shared: SharedWork;
   /** The streams of watches, which the feed interrupts when the tokens change or the node stops. */
-  readonly sessions = new Set<{ recheck(): void; checkToken(): void }>();
+  readonly sessions = new Set<WatchOwner & { recheck(): void; checkToken(): void }>();
   /** The last revision whose watches are awake. */
   wokenRevision: number;
   isStopped = false;
