@@ -34,7 +34,7 @@ import { type Connection, type ConnectionOptions, Connections, end } from "./con
 import { ConnectionSocket } from "./connection_socket.ts";
 import { Http1Connection } from "./http1/connection.ts";
 import { Http2Connection } from "./http2/connection.ts";
-import type { Listener, ListenerOptions } from "./options.ts";
+import type { ListenerOptions, NodeListener } from "./options.ts";
 import { WebSocketServer } from "./websocket_server.ts";
 import { PEER_PATH } from "@raftkv/transport";
 import { GrpcError, type GrpcHandler, refuseCall, STATUS } from "./grpc.ts";
@@ -51,11 +51,11 @@ import { sleep } from "../host/clock.ts";
  *
  * @throws {PortTakenError} if another program has it
  */
-export function listen(options: ListenerOptions): Listener {
+export function listen(options: ListenerOptions): NodeListener {
   return new PortListener(options);
 }
 
-class PortListener implements Listener {
+class PortListener implements NodeListener {
   readonly host: string;
   readonly port: number;
   readonly clients = new Set<ClientConnection>();

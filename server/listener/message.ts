@@ -2,7 +2,6 @@
 
 import { LIMITS } from "@raftkv/core";
 import { type ApiError, FAILURES } from "@raftkv/core/api";
-import type { ClientConnection } from "../monitor/client_monitor.ts";
 import { failureBody, ReplayedFailure } from "../service/calls/error_response.ts";
 
 /** The client of a request, as its connection shows it. */
@@ -15,8 +14,8 @@ export interface Client {
   commonName?: string | null;
   /** Stands for that connection, if it serves many requests at a time. */
   readonly connection?: object;
-  /** That connection in the listener's set of clients. */
-  source?: ClientConnection;
+  /** The record of that connection, in which a node notes whose requests it carries. */
+  source?: { readonly address: string; credential: string };
 }
 
 /** A request with its whole body. */

@@ -21,14 +21,18 @@ export interface Listener {
   readonly port: number;
   /** The number of open connections. */
   readonly connections: number;
-  /** The open connections of HTTP/1.1 and HTTP/2. One that becomes a WebSocket leaves the set. */
-  readonly clients: ReadonlySet<ClientConnection>;
 
   /**
    * Accepts no more connections, waits for pending requests, and closes all connections after
    * `closeMsMax`. The owners of WebSockets close them before.
    */
   close(): Promise<void>;
+}
+
+/** An open port, with what only a node needs of it. */
+export interface NodeListener extends Listener {
+  /** The open connections of HTTP/1.1 and HTTP/2. One that becomes a WebSocket leaves the set. */
+  readonly clients: ReadonlySet<ClientConnection>;
 }
 
 /** Address, limits and handlers of a listener. */

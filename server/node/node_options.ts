@@ -9,7 +9,7 @@ import type { Origins } from "../config/origins.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import type { GrpcHandler } from "../listener/grpc.ts";
 import type { HttpRequest } from "../listener/message.ts";
-import type { Listener } from "../listener/options.ts";
+import type { NodeListener } from "../listener/options.ts";
 import type { NodeReports } from "../service/reports/node_reports.ts";
 import type { Services } from "../service/services.ts";
 import type { NodePart } from "./node_parts.ts";
@@ -74,6 +74,6 @@ export interface NodeOptions<Result, Service extends NodeService<Result>>
   /** URLs of nodes that may know the members. */
   readonly urls: readonly string[];
   /** The node's port; null if only its own program can reach it. */
-  readonly listener: Listener | null;
+  readonly listener: NodeListener | null;
   readonly store: Storage;
 }

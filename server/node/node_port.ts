@@ -8,7 +8,7 @@ import { AT_ROOT } from "../http/context.ts";
 import { startingEtcdRoutes } from "../http/etcd_routes.ts";
 import { refuseCall } from "../listener/grpc.ts";
 import { listen } from "../listener/listener.ts";
-import type { Listener } from "../listener/options.ts";
+import type { NodeListener } from "../listener/options.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { OldPeers } from "../membership/old_peers.ts";
 import type { NodeApi } from "./node_options.ts";
@@ -25,7 +25,7 @@ export class NodePort {
   oldPeers: OldPeers | undefined;
   readonly #resources: NodeResources;
   readonly #opened: AsyncDisposableStack;
-  #listener: Listener | null = null;
+  #listener: NodeListener | null = null;
 
   /** @param opened Closes the port if the start fails. */
   constructor(resources: NodeResources, opened: AsyncDisposableStack) {
@@ -38,12 +38,12 @@ export class NodePort {
    *
    * @param headers Those of `STARTING_HEADERS` that apply, for other members.
    */
-  open(headers: Record<string, string>, origins = originsOf(this.#resources.config)): Listener {
+  open(headers: Record<string, string>, origins = originsOf(this.#resources.config)): NodeListener {
     this.#listener ??= this.#opened.adopt(this.#listen(headers, origins), (port) => port.close());
     return this.#listener;
   }
 
-  #listen(headers: Record<string, string>, origins: Origins): Listener {
+  #listen(headers: Record<string, string>, origins: Origins): NodeListener {
     const { host, config, budget, credentials, onEvent } = this.#resources;
     const { id, limits, dataDirectory } = config;
     const starting = createProbeApp({ origins, headers });
