@@ -328,6 +328,17 @@ export interface Client extends Kv {
   samples(options?: RequestOptions): Promise<ResponseOf<"samples">>;
 
   /**
+   * Returns the requests a second, connections and watches of each client of one node.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * const [busiest] = (await kv.clients()).clients;
+   * ```
+   */
+  clients(options?: RequestOptions): Promise<ResponseOf<"clients">>;
+
+  /**
    * Returns the metrics of one node in the text format of Prometheus.
    *
    * @example
@@ -369,6 +380,7 @@ export function plainMethods(requester: Requester): PlainMethods {
     members: read("members"),
     describeNode: read("node", "any"),
     samples: read("samples", "any"),
+    clients: read("clients", "any"),
     status: async (options = {}) => {
       const compared = options.compare && { comparison: await read("comparison")(options) };
       return { ...await read("status", "any")(options), ...compared };

@@ -1,6 +1,6 @@
 // Operations about the node that responds. They need no leader.
 
-import { type NodeAnswer, RIGHTS, type SamplesAnswer } from "@raftkv/core/api";
+import { type NodeAnswer, type ResponseOf, RIGHTS, type SamplesAnswer } from "@raftkv/core/api";
 import { isOverLimit } from "@raftkv/core/internal";
 import type { Caller } from "@raftkv/core/kv";
 import type { Guard } from "../auth/guard.ts";
@@ -54,6 +54,22 @@ export const samples = operation("samples", {
       // A node without peers and clients has no turns in which to take samples.
       monitor.sampler.onTime(nowMs, events.revision);
       const response: SamplesAnswer = { samples: monitor.sampler.samplesAt(nowMs) };
+      return { json: JSON.stringify(response) };
+    },
+  }),
+});
+
+/** Returns the load of each client. It names tokens, and so needs the right that lists them. */
+export const clients = operation("clients", {
+  fields: {},
+  call: () => ({
+    kind: "node",
+    needs: { kind: "right", right: "tokens" },
+    respond: ({ nodeId, monitor, events }) => {
+      const response: ResponseOf<"clients"> = {
+        nodeId,
+        clients: monitor.clients.report(events.sessions),
+      };
       return { json: JSON.stringify(response) };
     },
   }),

@@ -24,6 +24,7 @@ async function useEachMethod(kv: Client): Promise<void> {
   await assertRejects(() => kv.diff({ from: revision + 1 }), KvError, "The store is at revision");
   assertEquals((await kv.describeNode()).revision, revision);
   assert(Array.isArray((await kv.samples()).samples));
+  assertEquals((await kv.clients()).clients[0]?.kind, "address");
   assert((await kv.takeSnapshot()).sizeBytes > 0);
   assertStringIncludes(await kv.metrics(), "# TYPE raftkv_");
   assertStringIncludes(await new Response(await kv.backup()).text(), "shop");

@@ -37,6 +37,19 @@ export const CLUSTER_OPERATIONS = {
       samples: "Sample[]",
     },
   },
+  clients: {
+    summary: "Returns the requests a second, connections and watches of each client of this node.",
+    method: "GET",
+    path: "/v1/node/clients",
+    subject: "Cluster",
+    permission: "tokens",
+    response: {
+      /** The responding node. */
+      nodeId: "string",
+      /** The 50 first clients by each figure, sorted by requests; then the sum of any others. */
+      clients: "ClientLoad[]",
+    },
+  },
   status: {
     summary: "Returns the status of every member.",
     method: "GET",

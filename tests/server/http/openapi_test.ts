@@ -108,6 +108,7 @@ Deno.test("each response is as the table of operations declares it", async () =>
   await hold("search", "GET /v1/search?contains=a");
   await hold("diff", "GET /v1/diff?from=1");
   await hold("samples", "GET /v1/node/samples");
+  await hold("clients", "GET /v1/node/clients");
   await hold("comparison", "GET /cluster/comparison");
   await hold("increment", "POST /v1/increment", { key: "n", delta: -3 });
   const success = [
