@@ -42,6 +42,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, LoadCommand>>>> = 
   "State and members of a cluster": {
     status: async () => (await import("./commands/status.ts")).statusCommand,
     health: async () => (await import("./commands/health.ts")).healthCommand,
+    top: async () => (await import("./commands/top.ts")).topCommand,
     member: async () => (await import("./commands/member.ts")).memberCommand,
     "move-leader": async () => (await import("./commands/move_leader.ts")).moveLeaderCommand,
   },

@@ -1,0 +1,170 @@
+// `raftkv top`: shows which clients cause the load.
+
+import { type Client, KvError } from "@raftkv/client";
+import type { MemberJson, ResponseOf, TypeOf } from "@raftkv/core/api";
+import { printable } from "@raftkv/core/api/printable";
+import type { Command, Invocation } from "../command.ts";
+import { namedEndpointsOf, type NodeResult, requestEach } from "../connect/connection.ts";
+import { EXIT, type ExitCode } from "../exit_code.ts";
+import { CommandFailure } from "../failures.ts";
+import type { Style } from "../terminal/style.ts";
+import { type Column, tableLines } from "../terminal/table.ts";
+
+/** Shows the requests, connections and watches of each client, summed over the nodes. */
+export const topCommand: Command = {
+  name: "top",
+  summary: "Show requests, connections and watches by client",
+  details: [
+    "Asks the endpoints and all members that they name, and adds up their counts. With --node it " +
+    "asks only that node. It works without a leader, and needs the right tokens if the cluster " +
+    "requires a token. It names the nodes that give no counts, and fails only if none gives any.",
+    "A client is a token, a certificate without roles, or else an address. Its rate covers the " +
+    "last five to ten seconds, and includes refused requests. Each node names its first 50 " +
+    "clients by each figure, and sums up the others.",
+  ],
+  examples: [
+    { line: "raftkv top", meaning: "Find the program that keeps the cluster busy" },
+    { line: "raftkv top --node http://localhost:8001", meaning: "Show the clients of one node" },
+  ],
+  run: top,
+};
+
+type Load = TypeOf<"ClientLoad">;
+
+/** The response of a node. One that gives no counts may still name the members. */
+interface Reply {
+  readonly counts: ResponseOf<"clients"> | KvError;
+  readonly members: readonly MemberJson[];
+}
+
+/** A node whose clients the sum lacks. */
+interface Missing {
+  readonly endpoint: string;
+  readonly error: string;
+}
+
+async function top(invocation: Invocation): Promise<ExitCode> {
+  const { output } = invocation;
+  const results = await askNodes(invocation);
+  const counts = countsIn(results);
+  if (counts.size === 0) throw failureOf(results);
+  const nodes = [...counts.keys()].sort();
+  const clients = sumOf([...counts.values()].flat());
+  // A cluster of one node does not use all default endpoints.
+  const isComplete = namedEndpointsOf(invocation).length === 0 && absentIn(results).length === 0;
+  const missing = isComplete ? [] : results.flatMap(missingOf);
+  const report = { nodes, missing, clients };
+  await output.result({ json: report, text: await describe(report, output.style) });
+  return EXIT.ok;
+}
+
+/** Asks the endpoints, and then the members that were not among them. */
+async function askNodes(invocation: Invocation): Promise<readonly NodeResult<Reply>[]> {
+  const given = await requestEach(invocation, ask);
+  if (invocation.flags.get("node") !== undefined) return given;
+  const urls = new Set(absentIn(given).map(({ url }) => url).filter((url) => /^https?:/.test(url)));
+  for (const { endpoint } of given) urls.delete(endpoint.replace(/\/$/, ""));
+  return [...given, ...await requestEach(invocation, ask, { urls: [...urls] })];
+}
+
+async function ask(client: Client): Promise<Reply> {
+  const [counts, listed] = await Promise.all([
+    client.clients().catch(asKvError),
+    client.members({ consistency: "stale" }).catch(asKvError),
+  ]);
+  return { counts, members: listed instanceof KvError ? [] : listed.members };
+}
+
+function asKvError(thrown: unknown): KvError {
+  if (thrown instanceof KvError) return thrown;
+  throw thrown;
+}
+
+/** Returns the clients by node, so that a node with two URLs counts once. */
+function countsIn(results: readonly NodeResult<Reply>[]): Map<string, readonly Load[]> {
+  const counts = new Map<string, readonly Load[]>();
+  for (const result of results) {
+    if ("error" in result || result.counts instanceof KvError) continue;
+    counts.set(result.counts.nodeId, result.counts.clients);
+  }
+  return counts;
+}
+
+/** Returns the members that have given no counts. */
+function absentIn(results: readonly NodeResult<Reply>[]): readonly MemberJson[] {
+  const counts = countsIn(results);
+  const members = results.flatMap((result) => "error" in result ? [] : result.members);
+  return members.filter(({ id }) => !counts.has(id));
+}
+
+function missingOf(result: NodeResult<Reply>): readonly Missing[] {
+  if ("error" in result) return [result];
+  const { endpoint, counts } = result;
+  if (!(counts instanceof KvError)) return [];
+  return [{ endpoint, error: counts.code === "route_not_found" ? LACKS_ROUTE : counts.message }];
+}
+
+const LACKS_ROUTE = "It does not count clients: it runs an older release, or its own state machine";
+
+/** Returns the failure of a run without any counts. That of a node which has responded says most. */
+function failureOf(results: readonly NodeResult<Reply>[]): Error {
+  const errors = results.flatMap((result) =>
+    "counts" in result && result.counts instanceof KvError ? [result.counts] : []
+  );
+  const error = errors.find(({ retryable }) => !retryable) ?? errors[0]!;
+  if (error.code !== "route_not_found") return error;
+  return new CommandFailure(`Cannot ask a node: ${LACKS_ROUTE}`, { code: error.code });
+}
+
+/** Adds up the rows of each client. The busiest comes first, and the sum of others last. */
+function sumOf(rows: readonly Load[]): readonly Load[] {
+  const groups = Map.groupBy(rows, ({ kind, name }) => `${kind} ${name}`);
+  const sums = [...groups.values()].map((group): Load => {
+    const total = (figure: Exclude<keyof Load, "kind" | "name">) =>
+      group.reduce((sum, row) => sum + row[figure], 0);
+    return {
+      ...group[0]!,
+      requestsPerSecond: Math.round(total("requestsPerSecond") * 100) / 100,
+      connections: total("connections"),
+      watches: total("watches"),
+    };
+  });
+  return sums.sort((a, b) =>
+    Number(a.kind === "others") - Number(b.kind === "others") ||
+    b.requestsPerSecond - a.requestsPerSecond ||
+    b.connections - a.connections
+  );
+}
+
+const COLUMNS: readonly Column[] = [
+  { title: "CLIENT", align: "left" },
+  { title: "KIND", align: "left" },
+  { title: "REQUESTS/S", align: "right" },
+  { title: "CONNECTIONS", align: "right" },
+  { title: "WATCHES", align: "right" },
+];
+
+async function describe(
+  { nodes, missing, clients }: {
+    readonly nodes: readonly string[];
+    readonly missing: readonly Missing[];
+    readonly clients: readonly Load[];
+  },
+  style: Style,
+): Promise<string> {
+  const { default: widthOf } = await import("string-width");
+  const [titles = "", ...rows] = tableLines(COLUMNS, clients.map(cellsOf), { widthOf });
+  return [
+    `clients of ${nodes.map(printable).join(", ")}`,
+    style.dim(titles),
+    ...rows,
+    ...missing.map(({ endpoint, error }) =>
+      style.red(`not counted: ${printable(endpoint)}: ${printable(error)}`)
+    ),
+  ].join("\n");
+}
+
+function cellsOf({ kind, name, requestsPerSecond, connections, watches }: Load): readonly string[] {
+  const figures = [requestsPerSecond.toFixed(1), `${connections}`, `${watches}`];
+  return [printable(name) || "-", kind, ...figures];
+}
