@@ -1,9 +1,10 @@
-// The first page: events, nodes, store and rates. One link leads to its explanation.
+// The first page: events, nodes, store, rates and clients. One link leads to its explanation.
 
 import type { JSX } from "preact";
 import { QueueNotice } from "../queues/queue_notice.tsx";
 import { useSession } from "../session.ts";
 import { Charts } from "./charts.tsx";
+import { ClientsCard } from "./clients_card.tsx";
 import type { Cluster } from "./cluster.ts";
 import { EventsCard } from "./events_card.tsx";
 import { LeaderCard } from "./leader_card.tsx";
@@ -34,6 +35,7 @@ export function ClusterPage({ cluster }: { readonly cluster: Cluster }): JSX.Ele
       </div>
       <StoreCard status={cluster.status} />
       {permissions.rights.includes("metrics") && <Charts nodeId={cluster.nodeId} />}
+      {permissions.rights.includes("tokens") && <ClientsCard nodeId={cluster.nodeId} />}
     </>
   );
 }

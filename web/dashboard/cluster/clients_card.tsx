@@ -1,0 +1,72 @@
+// The clients that cause the load of the node that serves the page.
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import type { TypeOf } from "@raftkv/core/api";
+import { printable } from "@raftkv/core/api/printable";
+import { send } from "../api/store.ts";
+import { grouped, rounded } from "../format.ts";
+import { useSession } from "../session.ts";
+import { Card } from "../ui/card.tsx";
+import { Loaded } from "../ui/loaded.tsx";
+import { useQuery } from "../ui/use_query.ts";
+
+const FIRST_ROWS = 10;
+
+/** Lists the clients, the busiest first. */
+export function ClientsCard({ nodeId }: { readonly nodeId: string }): JSX.Element {
+  const version = Math.floor(useSession().tick / 2);
+  const query = useQuery(() => send("clients", {}), { version });
+  const [showsAll, setShowsAll] = useState(false);
+  const hasMore = (query.value?.clients.length ?? 0) > FIRST_ROWS;
+  return (
+    <Card
+      id="clients"
+      title={`Clients of ${nodeId}`}
+      controls={hasMore && (
+        <button type="button" onClick={() => setShowsAll(!showsAll)}>
+          {showsAll ? "Show fewer" : "Show all"}
+        </button>
+      )}
+    >
+      <Loaded query={query}>
+        {({ clients }) => (
+          <table class="records">
+            <thead>
+              <tr>
+                <th>Client</th>
+                <th class="number">Requests/s</th>
+                <th class="number">Connections</th>
+                <th class="number">Watches</th>
+              </tr>
+            </thead>
+            <tbody>
+              {clients.slice(0, showsAll ? Infinity : FIRST_ROWS).map((client) => (
+                <ClientRow key={`${client.kind} ${client.name}`} {...client} />
+              ))}
+            </tbody>
+          </table>
+        )}
+      </Loaded>
+      <p class="quiet">
+        Each node counts its own clients. <code>raftkv top</code> adds up all nodes.
+      </p>
+    </Card>
+  );
+}
+
+function ClientRow(
+  { kind, name, requestsPerSecond, connections, watches }: TypeOf<"ClientLoad">,
+): JSX.Element {
+  return (
+    <tr>
+      <th scope="row">
+        {kind === "others" ? "All others" : printable(name) || "–"}
+        {kind !== "others" && <small>{kind}</small>}
+      </th>
+      <td class="number" data-title="Requests/s">{rounded(requestsPerSecond)}</td>
+      <td class="number" data-title="Connections">{grouped(connections)}</td>
+      <td class="number" data-title="Watches">{grouped(watches)}</td>
+    </tr>
+  );
+}
