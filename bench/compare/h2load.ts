@@ -57,6 +57,15 @@ export async function repeat(
   await run(url, { request, flags: ["-n", `${count}`, "-c", "1"], seconds: count });
 }
 
+/** Returns the flags with which one thread of h2load sends a request whose body is in a file. */
+export function flagsOf(request: RepeatedRequest, bodyPath: string): string[] {
+  return [
+    ...["-t", "1", request.isHttp1 ? "--h1" : "--npn-list=h2"],
+    ...request.body.length === 0 ? [] : ["-d", bodyPath],
+    ...request.headers.flatMap((header) => ["-H", header]),
+  ];
+}
+
 async function run(
   url: string,
   { request, flags, seconds }: {
@@ -69,12 +78,7 @@ async function run(
   try {
     const [body, log] = [`${directory}/body`, `${directory}/log`];
     await Deno.writeFile(body, request.body);
-    const args = [
-      ...[...flags, "-t", "1", request.isHttp1 ? "--h1" : "--npn-list=h2"],
-      ...request.body.length === 0 ? [] : ["-d", body],
-      ...request.headers.flatMap((header) => ["-H", header]),
-      ...[`--log-file=${log}`, url + request.path],
-    ];
+    const args = [...flags, ...flagsOf(request, body), `--log-file=${log}`, url + request.path];
     const { said, generatorCores } = await runGenerator("h2load", { args, seconds });
     // h2load ignores `grpc-status`, but it counts the bytes of responses.
     const [, count] = /(\d+) succeeded/.exec(said) ?? [];

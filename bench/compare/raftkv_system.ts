@@ -175,10 +175,14 @@ export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
   }
 }
 
-/** Creates the token of the loads, which may read and write all keys. */
-export async function createToken(admin: HttpClient, url: string): Promise<string> {
+/** Creates a token for loads, which may read and write all keys. */
+export async function createToken(
+  admin: HttpClient,
+  url: string,
+  { name = "bench" } = {},
+): Promise<string> {
   await admin.call(`${url}/v1/roles/bench`, "PUT", { read: [""], write: [""] });
-  const request = { name: "bench", roles: ["bench"] };
+  const request = { name, roles: ["bench"] };
   const created = await until("a token", () => admin.call(`${url}/v1/tokens`, "POST", request));
   return JSON.parse(created).token;
 }

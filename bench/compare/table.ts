@@ -60,6 +60,11 @@ export function tableOf(rows: readonly Row[]): string {
     ),
   ]);
   const head = ["Load", "Unit", ...columns, ...others.map((other) => `÷ ${other}`)];
+  return markdownOf(head, lines);
+}
+
+/** Formats a table whose first two columns are words, and whose others are figures. */
+export function markdownOf(head: readonly string[], lines: readonly (readonly string[])[]): string {
   const widths = head.map((name, at) =>
     Math.max(name.length, ...lines.map((line) => line[at]!.length))
   );
