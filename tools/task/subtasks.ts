@@ -79,6 +79,10 @@ export const SUBTASKS = {
       "run -A bench/compare.ts --setup etcd",
     ],
     watches: ["Compare the cost of watches with etcd's", "run -A bench/watches.ts"],
+    fleet: [
+      "Count lost leases of many clients under restarts and overload, beside etcd",
+      "run -A bench/fleet.ts",
+    ],
     instructions: ["Count the instructions of a put and a get", "run -A bench/instructions.ts"],
     profile: ["Show where a leader under load spends its time", "run -A bench/profile.ts"],
     failover: [
