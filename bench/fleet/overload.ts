@@ -5,6 +5,7 @@ import { Flood, FLOOD_KEY } from "./flood.ts";
 import { interruptible, pause } from "./interruption.ts";
 import type { Figures } from "./outcome.ts";
 import type { Stage } from "./stage.ts";
+import type { WriteCount } from "./store_reader.ts";
 
 /** The time for the handshakes, and for nodes that have just restarted to compile their code. */
 const WARM_UP_SECONDS = 2;
@@ -35,7 +36,8 @@ export class Overloader {
     await using flood = new Flood(this.#stage.floodAccess, { seconds });
     this.#flood = flood;
     await pause(WARM_UP_SECONDS);
-    this.#capacity = await this.#servedRateUntil(pause(CAPACITY_SECONDS));
+    const [first] = await Promise.all([this.#highestCount(), pause(CAPACITY_SECONDS)]);
+    this.#capacity = await this.#servedRateSince(first);
     await flood.offeredRate();
     if (this.#capacity === 0) throw new Error("Cannot measure the capacity: No put has succeeded");
     return { servedRate: this.#capacity };
@@ -48,10 +50,12 @@ export class Overloader {
     // The bystander has its connections before the load begins.
     await interruptible(Promise.allSettled(nodes.map((_, at) => put(at))));
     const plannedRate = OVERLOAD_FACTOR * this.#capacity;
+    const first = await this.#highestCount();
     await using flood = new Flood(floodAccess, { seconds, rate: plannedRate });
     this.#flood = flood;
     const bystander = openLoop(put, { rate: BYSTANDER_RATE, seconds });
-    const servedRate = await this.#servedRateUntil(pause(seconds));
+    await pause(seconds);
+    const servedRate = await this.#servedRateSince(first);
     const offeredRate = await flood.offeredRate();
     const { maxMs, failed } = await interruptible(bystander);
     return {
@@ -64,13 +68,16 @@ export class Overloader {
     };
   }
 
-  /** Returns the puts that the store applies in a second, from now until the end of a wait. */
-  async #servedRateUntil(wait: Promise<void>): Promise<number> {
-    const { reader } = this.#stage;
-    const [before] = await Promise.all([reader.writeCounts(FLOOD_KEY), wait]);
-    const after = await reader.writeCounts(FLOOD_KEY);
-    // A follower may lag. A late answer has more of the backlog in it, and so counts with its time.
-    const first = before.reduce((best, count) => count.writes > best.writes ? count : best);
+  /** Returns the count of the node that is furthest ahead. */
+  async #highestCount(): Promise<WriteCount> {
+    const counts = await this.#stage.reader.writeCounts(FLOOD_KEY);
+    return counts.reduce((highest, count) => count.writes > highest.writes ? count : highest);
+  }
+
+  /** Returns the puts that the store has applied in a second since an earlier count. */
+  async #servedRateSince(first: WriteCount): Promise<number> {
+    const after = await this.#stage.reader.writeCounts(FLOOD_KEY);
+    // A follower may lag. A late answer includes more of the backlog, so each has its own time.
     const rates = after.map(({ writes, atMs }) =>
       1_000 * (writes - first.writes) / (atMs - first.atMs)
     );
