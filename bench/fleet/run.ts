@@ -13,6 +13,8 @@ import { killLeader, restartInTurn, type Stage, type StageSettings, startStage }
 import { limitRemarksOf, UsageMeter, usageOf } from "./usage_meter.ts";
 
 const SETTLE_SECONDS = 2;
+/** After this time, a node of RaftKV has returned the memory that only its start needed. */
+const SHRINK_SECONDS = 30;
 const REST_SECONDS = 15;
 /** A lease that is not renewed after an event ends in its time. Go's client looks once a second. */
 const LATE_LOSS_SECONDS = LEASE_SECONDS + 1;
@@ -37,7 +39,8 @@ interface Scene {
 /** Yields the outcome of each event. It ends early if the fleet does not recover from one. */
 export async function* runEvents(settings: RunSettings): AsyncGenerator<Outcome> {
   await using stage = await startStage(settings);
-  await pause(SETTLE_SECONDS);
+  const mustShrink = settings.system === "RaftKV" && settings.events.includes("rest");
+  await pause(mustShrink ? SHRINK_SECONDS : SETTLE_SECONDS);
   const emptyMiB = await memoryOf(stage.system);
   // Each count begins where the last ended, so that nothing between two events is missed.
   let before = { term: await stage.reader.term(), lost: 0 };
