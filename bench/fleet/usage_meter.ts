@@ -90,12 +90,16 @@ export function limitRemarksOf(samples: readonly Sample[]): string[] {
     generatorBusyShare >= BUSY_SHARE_MIN ||
     (idleShare <= IDLE_SHARE_MAX && generatorCores > nodeCores)
   );
-  const seconds = sumOf(limited.map(({ ms }) => ms)) / 1_000;
-  if (seconds < LIMITED_SECONDS_MIN) return [];
+  if (secondsOf(limited) < LIMITED_SECONDS_MIN) return [];
+  const time = `${secondsOf(limited).toFixed(0)} of ${secondsOf(samples).toFixed(0)} s`;
   return [
-    `The generator, not the nodes, was the limit for ${Math.round(seconds)} s: it never rested, ` +
-    "or took more of a full machine than they did. Try --slow with a smaller --size.",
+    `The generator, not the nodes, was the limit for ${time}: it never rested, or took more of ` +
+    "a full machine than they did. Fewer clients on slower nodes avoid that (--size, --slow).",
   ];
+}
+
+function secondsOf(samples: readonly Sample[]): number {
+  return sumOf(samples.map(({ ms }) => ms)) / 1_000;
 }
 
 /** Follows a counter that each process has. */
