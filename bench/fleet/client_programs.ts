@@ -7,7 +7,9 @@ import { runOrThrow } from "../../tools/run.ts";
 import { interruption } from "./interruption.ts";
 import type { Trial } from "./options.ts";
 
-/** Where Debian installs the libraries of Go. */
+const GO_SOURCE = new URL("./go_clients.go", import.meta.url);
+const TYPESCRIPT_SOURCE = new URL("./typescript_clients.ts", import.meta.url);
+/** The folder of Debian's libraries of Go. */
 const GOPATH = "/usr/share/gocode";
 
 /** Ends the process unless Go and etcd's client library are installed. */
@@ -23,16 +25,12 @@ export async function commandOf(language: Trial["language"], directory: string):
   if (language === "ts") {
     // Hundreds of clients share one heap, and should not wait for its collection.
     const heap = "--v8-flags=--max-semi-space-size=64";
-    return [Deno.execPath(), "run", "-qA", heap, pathOf("./typescript_clients.ts")];
+    return [Deno.execPath(), "run", "-qA", heap, fileURLToPath(TYPESCRIPT_SOURCE)];
   }
   const binary = `${directory}/go_clients`;
-  await runOrThrow("go", ["build", "-o", binary, pathOf("./go_clients.go")], {
+  await runOrThrow("go", ["build", "-o", binary, fileURLToPath(GO_SOURCE)], {
     env: { GOPATH, GO111MODULE: "off", CGO_ENABLED: "0", GOTMPDIR: directory },
     signal: interruption,
   });
   return [binary];
-}
-
-function pathOf(file: string): string {
-  return fileURLToPath(new URL(file, import.meta.url));
 }

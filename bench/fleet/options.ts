@@ -47,7 +47,7 @@ export interface Trial {
   readonly size: number;
 }
 
-/** What to measure. */
+/** The runs to make. */
 export interface Options {
   readonly runs: number;
   readonly trials: readonly Trial[];

@@ -34,10 +34,10 @@ export type FigureName = keyof typeof FIGURES;
 /** Some figures. One that could not be measured is NaN. */
 export type Figures = Readonly<Partial<Record<FigureName, number>>>;
 
-/** What one event has shown. */
+/** The result of one event. */
 export interface Outcome {
   readonly event: EventName;
   readonly figures: Figures;
-  /** What a reader must know to judge the figures. */
+  /** Facts that a reader needs to judge the figures. */
   readonly remarks: readonly string[];
 }

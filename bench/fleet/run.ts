@@ -26,7 +26,7 @@ export interface RunSettings
   readonly command: readonly string[];
 }
 
-/** What the events act on. */
+/** The things that the events act on. */
 interface Scene {
   readonly settings: RunSettings;
   readonly stage: Stage;

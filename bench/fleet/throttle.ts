@@ -3,7 +3,7 @@
 import { runningMsOf } from "./linux.ts";
 
 const CHECK_EVERY_MS = 5;
-/** What an idle process may save up. Linux reports its time in steps of 10 ms. */
+/** The most that an idle process may save up. Linux reports its time in steps of 10 ms. */
 const CREDIT_MS_MAX = 20;
 
 interface Account {
