@@ -155,6 +155,7 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
   openSession: PLAIN,
   node: PLAIN,
   samples: PLAIN,
+  clients: PLAIN,
   status: PLAIN,
   comparison: [{ fields: { timeout: "20s" } }],
   leader: PLAIN,
