@@ -44,10 +44,16 @@ export class Scheduler {
   /** The time at which the running slice spends the budget. */
   #endMs = -Infinity;
   #extraMs = 0;
+  #sliceCount = 0;
 
   /** Creates a scheduler without work. */
   constructor(loop: EventLoop) {
     this.#loop = loop;
+  }
+
+  /** The number of slices so far. While it stays the same, the thread has no backlog. */
+  get sliceCount(): number {
+    return this.#sliceCount;
   }
 
   /** Whether long work must pause before it goes on. Outside a slice it must. */
@@ -92,6 +98,7 @@ export class Scheduler {
     if (this.#lanes[other].length > 0) this.#lastLane = other;
     this.#endMs = this.#loop.nowMs() + this.#leftMs;
     this.#extraMs = 0;
+    this.#sliceCount++;
     this.#loop.afterMicrotasks(this.#endSlice);
     this.#lanes[this.#lastLane].shift()!();
   }

@@ -1,0 +1,117 @@
+// Turns by self-clocked fair queueing (Golestani, 1994). An item's turn comes at the virtual time at
+// which it would end if all were served at once. So equal shares are shares of the cost, and a cheap
+// item goes before a costly one that came with it.
+
+/**
+ * The small requests of one connection that go in one turn. They mostly end together, and their responses
+ * then share a write to the socket, which costs as much as the rest of a response.
+ */
+export const REQUESTS_IN_A_TURN = 32;
+
+/** Something that waits for a turn. */
+export interface Turn {
+  /** The name of those with whom it shares a turn. */
+  readonly owner: string;
+  readonly cost: number;
+}
+
+/** Owners take turns, and so do the items of each owner. */
+export class Turns<Item extends Turn> {
+  readonly #owners = new FairQueue<string>();
+  readonly #itemsOf = new Map<string, FairQueue<Item>>();
+
+  get isEmpty(): boolean {
+    return this.#itemsOf.size === 0;
+  }
+
+  add(item: Item): void {
+    let items = this.#itemsOf.get(item.owner);
+    if (items === undefined) {
+      this.#itemsOf.set(item.owner, items = new FairQueue());
+      this.#owners.add(item.owner, item.cost);
+    }
+    items.add(item, item.cost);
+  }
+
+  /** Removes and returns the item whose turn it is. */
+  take(): Item | undefined {
+    const owner = this.#owners.take();
+    if (owner === undefined) return undefined;
+    const items = this.#itemsOf.get(owner)!;
+    const item = items.take();
+    if (items.first === undefined) this.#itemsOf.delete(owner);
+    else this.#owners.add(owner, items.first.cost);
+    return item;
+  }
+
+  /** Removes the items that are not to be kept. The others keep their places. */
+  retain(isKept: (item: Item) => boolean): void {
+    for (const [owner, items] of this.#itemsOf) {
+      items.retain(isKept);
+      if (items.first === undefined) this.#itemsOf.delete(owner);
+    }
+    this.#owners.retain((owner) => this.#itemsOf.has(owner));
+  }
+}
+
+interface Place<Item> {
+  readonly item: Item;
+  /** The virtual time of its end. */
+  readonly finish: number;
+  /** Orders places with the same end. */
+  readonly arrival: number;
+}
+
+/** A binary heap of items, by the virtual time of their end. */
+class FairQueue<Item> {
+  #heap: Place<Item>[] = [];
+  #virtualTime = 0;
+  #arrivals = 0;
+
+  get first(): Item | undefined {
+    return this.#heap[0]?.item;
+  }
+
+  add(item: Item, cost: number): void {
+    const heap = this.#heap;
+    const place = { item, finish: this.#virtualTime + cost, arrival: this.#arrivals++ };
+    let at = heap.length;
+    while (at > 0) {
+      const parent = (at - 1) >> 1;
+      if (compare(heap[parent]!, place) < 0) break;
+      heap[at] = heap[parent]!;
+      at = parent;
+    }
+    heap[at] = place;
+  }
+
+  take(): Item | undefined {
+    const first = this.#heap[0];
+    if (first === undefined) return undefined;
+    const last = this.#heap.pop()!;
+    if (last !== first) this.#sink(last, 0);
+    this.#virtualTime = first.finish;
+    return first.item;
+  }
+
+  retain(isKept: (item: Item) => boolean): void {
+    this.#heap = this.#heap.filter(({ item }) => isKept(item));
+    for (let at = (this.#heap.length >> 1) - 1; at >= 0; at--) this.#sink(this.#heap[at]!, at);
+  }
+
+  /** Puts a place at a position, or as far below it as the order demands. */
+  #sink(place: Place<Item>, from: number): void {
+    const heap = this.#heap;
+    let at = from;
+    for (let child; (child = 2 * at + 1) < heap.length; at = child) {
+      if (child + 1 < heap.length && compare(heap[child + 1]!, heap[child]!) < 0) child++;
+      if (compare(place, heap[child]!) < 0) break;
+      heap[at] = heap[child]!;
+    }
+    heap[at] = place;
+  }
+}
+
+function compare(a: Place<unknown>, b: Place<unknown>): number {
+  return a.finish - b.finish || a.arrival - b.arrival;
+}

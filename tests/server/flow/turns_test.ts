@@ -1,0 +1,46 @@
+import { assertEquals } from "@std/assert";
+import fc from "fast-check";
+import { type Turn, Turns } from "../../../server/flow/turns.ts";
+
+type Item = Turn & { readonly name: string };
+
+function turnsOf(items: readonly Item[]): Turns<Item> {
+  const turns = new Turns<Item>();
+  for (const item of items) turns.add(item);
+  return turns;
+}
+
+function drain(turns: Turns<Item>): string[] {
+  const names: string[] = [];
+  while (!turns.isEmpty) names.push(turns.take()!.name);
+  return names;
+}
+
+function itemsOf(owner: string, costs: readonly number[]): Item[] {
+  return costs.map((cost, at) => ({ owner, cost, name: `${owner}${at + 1}` }));
+}
+
+Deno.test("owners take turns, however many items each has", () => {
+  const turns = turnsOf([...itemsOf("a", [1, 1, 1, 1]), ...itemsOf("b", [1, 1])]);
+  assertEquals(drain(turns), ["a1", "b1", "a2", "b2", "a3", "a4"]);
+});
+
+Deno.test("owners get equal shares of the cost", () => {
+  const turns = turnsOf([...itemsOf("a", [3, 3]), ...itemsOf("b", [1, 1, 1, 1])]);
+  assertEquals(drain(turns), ["b1", "b2", "a1", "b3", "b4", "a2"]);
+});
+
+Deno.test("the items of an owner go by cost and then by arrival, also after some are removed", () => {
+  const costs = fc.array(fc.integer({ min: 1, max: 9 }), { maxLength: 200, size: "max" });
+  fc.assert(
+    fc.property(costs, (costs) => {
+      const items = itemsOf("a", costs);
+      const turns = turnsOf(items);
+      const isKept = ({ name }: Item) => !/[147]$/.test(name);
+      turns.retain(isKept);
+      const expected = items.filter(isKept).sort((a, b) => a.cost - b.cost);
+      assertEquals(drain(turns), expected.map(({ name }) => name));
+    }),
+    { seed: 1 },
+  );
+});
