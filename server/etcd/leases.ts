@@ -98,8 +98,9 @@ async function renew(store: EtcdStore, id: Int64, call: Call): Promise<LeaseKeep
   const command = { kind: "lease_keep_alive", lease: leaseIdOf(id) } as const;
   for (let attempt = 1;; attempt++) {
     try {
-      const { revision, ttlMs } = await store.propose(call, command) as LeaseGranted;
-      return { header: store.header(revision), id, ttl: secondsOf(ttlMs) };
+      // A renewal changes no key, so a follower that lags need not let its client wait.
+      const { ttlMs } = await store.proposeAtLeader(call, command) as LeaseGranted;
+      return { header: store.header(), id, ttl: secondsOf(ttlMs) };
     } catch (thrown) {
       const code = thrown instanceof ApiError ? thrown.code : null;
       if (code === "lease_not_found") return { header: store.header(), id };

@@ -71,14 +71,20 @@ export class EtcdStore {
    * or serializable read here sees the write, as with etcd.
    */
   propose(call: Call, command: Command): Promise<Accepted> {
-    const timeoutMs = timeoutOf(call);
-    call.hasProposed = true;
-    const respond = (result: Accepted) => result;
-    return this.execute(call, { kind: "propose", command, timeoutMs, respond }).then(
+    return this.proposeAtLeader(call, command).then(
       (result) =>
         this.machine.revision >= result.revision ? result : this.service.events
-          .reached(result.revision, { waitMsMax: timeoutMs }).then(() => result),
+          .reached(result.revision, { waitMsMax: timeoutOf(call) }).then(() => result),
     );
+  }
+
+  /** Proposes a command. It resolves once the leader has applied it, however far behind this node is. */
+  proposeAtLeader(call: Call, command: Command): Promise<Accepted> {
+    const { connection } = call;
+    const timeoutMs = timeoutOf(call);
+    const respond = (result: Accepted) => result;
+    call.hasProposed = true;
+    return this.execute(call, { kind: "propose", command, timeoutMs, connection, respond });
   }
 
   /** Reads the node's state. `respond` must read it, or take a view, before it returns. */

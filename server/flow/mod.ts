@@ -1,17 +1,22 @@
 // Admission: what waits for what.
 //
-// A node has one thread and bounded memory, and its clients send and read at any speed. A burst of
-// large requests must not exhaust the memory, hold up small requests, or delay heartbeats until the
-// followers elect another leader. Refusing the burst would only make its clients retry. So large
-// work waits, as early on its way as it can. Small requests and responses pass all of this at once.
+// A node has one thread and bounded memory, and its clients send and read at any speed. Neither large
+// requests nor very many small ones must exhaust the memory, hold up other clients, or delay heartbeats
+// until the followers elect another leader. Refusing a burst would only make its clients retry. So the
+// excess waits, as early on its way as it can. On a node with a light load, small requests and responses
+// pass all of this at once.
 //
 //   What waits                 In                 For
 //   1. the rest of a request   ByteBudget         half of the budget to be free; it waits at its client
-//   2. a request in memory     ByteBudget         earlier requests to end
-//   3. a costly write          WriteQueue         earlier costly writes to be applied
+//   2. a handshake or request  Intake             the thread, if very many have arrived together
+//      a request in memory     ByteBudget         earlier requests to end
+//   3. a write                 WriteQueue         earlier writes of its kind to be applied
 //      a read                  Pacer              its slice of the thread
 //   4. a response to a read    ResponseWindows    a window, if very many responses are being sent
 //   5. the next piece          PacedPieces        its own client to take the last piece
+//
+// The messages of peers, forwarded writes among them, wait nowhere here. Probes and renewals wait only
+// for their own kind. Other requests take turns, by token and then by connection (turns.ts).
 //
 // A *window* is the memory for one *piece* of a response. A *pin* keeps old data alive: a view of
 // the store, or the previous values of a write. byte_budget.ts and response_windows.ts list the
@@ -44,9 +49,19 @@ export {
   SMALL_REQUEST_BYTES,
   UNRESERVED_BYTES,
 } from "./byte_budget.ts";
+export { EntryLimit } from "./entry_limit.ts";
+export { Intake, REQUESTS_IN_A_ROUND, timeLeftMs } from "./intake.ts";
+export { Pace } from "./pace.ts";
 export { PacedPieces, type Pieces, piecesOfText } from "./paced_pieces.ts";
 export { Pacer } from "./pacer.ts";
 export { type Pin, viewPin } from "./pins.ts";
 export { type ResponseWindow, WINDOW_BYTES, type WindowRequest } from "./response_windows.ts";
 export { Semaphore } from "./semaphore.ts";
-export { type Pipeline, PROPOSED_COST_MAX, type QueuedWrite, WriteQueue } from "./write_queue.ts";
+export {
+  ABANDONED_MS,
+  type OnEnd,
+  type Pipeline,
+  PROPOSED_COST_MAX,
+  type QueuedWrite,
+  WriteQueue,
+} from "./write_queue.ts";

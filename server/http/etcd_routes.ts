@@ -97,7 +97,8 @@ async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): P
   const method: Method = METHODS[name];
   const implementation = dispatcher.implementationOf(name);
   const text = textOfBody(body);
-  const call = dispatcher.open(name, caller, metadataOf(c.req.raw));
+  const client = messageOf(c.req.raw) ?? {};
+  const call = dispatcher.open(name, { caller, client }, metadataOf(c.req.raw));
   let isStreaming = false;
   try {
     const request = method.kind === "bidirectional"

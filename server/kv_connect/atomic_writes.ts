@@ -10,7 +10,6 @@ import {
   ANONYMOUS,
   atomicWriteBytes,
   type AtomicWriteCommand,
-  type Caller,
   type Command,
   growthBytesOf,
   permissionsOf,
@@ -28,6 +27,9 @@ import { versionstampOf } from "./entries.ts";
 import { SessionPool } from "./session_pool.ts";
 import { sleep } from "../host/clock.ts";
 
+/** The origin of a command, and its time limit. */
+type Sender = Pick<DatabaseCall, "caller" | "connection" | "timeoutMs">;
+
 /** The writes that came to one node. */
 export class AtomicWrites {
   readonly #node: DatabaseNode;
@@ -43,7 +45,7 @@ export class AtomicWrites {
     this.#node = node;
     // Unlike a write, a second attempt would not share the entry of the first, and lose its late result.
     const open = async () =>
-      (await this.#propose<SessionOpened>({ kind: "open_session" }, NODE, TIMEOUT_MS_DEFAULT))
+      (await this.#propose<SessionOpened>({ kind: "open_session" }, BY_NODE))
         .session;
     this.#sessions = new SessionPool(open, node.service.host.clock);
   }
@@ -115,11 +117,11 @@ export class AtomicWrites {
 
   /** Proposes a small write at once, and a large one in its turn. */
   async #proposeInTurn(call: DatabaseCall, command: AtomicWriteCommand): Promise<TxnResponse> {
-    const { caller, timeoutMs } = call;
+    const { caller, connection, timeoutMs } = call;
     const propose = (timeoutMs: number) =>
       command.once === undefined
-        ? this.#proposeOnce({ caller, timeoutMs }, command)
-        : this.#propose<TxnResponse>(command, caller, timeoutMs);
+        ? this.#proposeOnce({ caller, connection, timeoutMs }, command)
+        : this.#propose<TxnResponse>(command, { caller, connection, timeoutMs });
     const sizeBytes = atomicWriteBytes(command);
     if (sizeBytes <= SMALL_BYTES) return await propose(timeoutMs);
     const { clock, scheduler } = this.#node.service.host;
@@ -153,9 +155,10 @@ export class AtomicWrites {
 
   /** Proposes a write under one number until there is a result, or the time is over. */
   async #proposeOnce(
-    { caller, timeoutMs }: Pick<DatabaseCall, "caller" | "timeoutMs">,
+    sender: Sender,
     command: AtomicWriteCommand,
   ): Promise<TxnResponse> {
+    const { timeoutMs } = sender;
     const { clock } = this.#node.service.host;
     const endMs = clock.nowMs() + timeoutMs;
     let once: SessionRef | null = null;
@@ -165,7 +168,8 @@ export class AtomicWrites {
         try {
           const limitMs = Math.min(timeoutMs, ATTEMPT_MS);
           once ??= await this.#sessions.acquire(limitMs);
-          const result = await this.#propose<TxnResponse>({ ...command, once }, caller, limitMs);
+          const attempt = { ...sender, timeoutMs: limitMs };
+          const result = await this.#propose<TxnResponse>({ ...command, once }, attempt);
           this.#sessions.onApplied(once);
           return result;
         } catch (thrown) {
@@ -188,11 +192,15 @@ export class AtomicWrites {
     }
   }
 
-  async #propose<Result>(command: Command, caller: Caller, timeoutMs: number): Promise<Result> {
+  async #propose<Result>(
+    command: Command,
+    { caller, connection, timeoutMs }: Sender,
+  ): Promise<Result> {
     const call = {
       kind: "propose",
       command,
       timeoutMs,
+      connection,
       respond: (result: unknown) => result as Result,
     } as const;
     return (await execute(this.#node.service, call, caller)).result;
@@ -238,4 +246,7 @@ const LARGE_WRITES_BYTES_MAX = 4_194_304;
 const SMALL_BYTES = 16_384;
 /** The share of its time for which a write waits for the window. A later start risks an unknown outcome. */
 const WAIT_SHARE = 2 / 3;
-const NODE: Caller = { ...ANONYMOUS, credential: VOUCHED.visitor };
+const BY_NODE: Sender = {
+  caller: { ...ANONYMOUS, credential: VOUCHED.visitor },
+  timeoutMs: TIMEOUT_MS_DEFAULT,
+};

@@ -25,6 +25,8 @@ export interface DatabaseCall {
   readonly node: DatabaseNode;
   readonly database: Database;
   readonly caller: Caller;
+  /** Stands for its connection, if it has one. */
+  readonly connection?: object | undefined;
   readonly timeoutMs: number;
   /** Whether the client is `Deno.openKv`, which lacks Node's deserializer. */
   readonly isDenoClient: boolean;

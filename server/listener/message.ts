@@ -16,6 +16,8 @@ export interface Client {
   readonly connection?: object;
   /** The record of that connection, in which a node notes whose requests it carries. */
   source?: { readonly address: string; credential: string };
+  /** The time for which the request has waited for its turn, if it has. */
+  waitedMs?: number;
 }
 
 /** A request with its whole body. */

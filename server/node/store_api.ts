@@ -29,7 +29,7 @@ import { OwnQuota } from "./own_quota.ts";
 export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<ReplicatedStore> {
   const { config, machine, monitor, replica, nodeGauges: node, onEvent } = options;
   const service = new ReplicatedStore(options);
-  const { version, writeQueue, events } = service;
+  const { version, entryLimit, renewals, writeQueue, events } = service;
   const authTasks = new AuthTasks(service, version, options);
   const quota = new OwnQuota(service, options);
   const admin = new StoreAdmin(service, options);
@@ -45,6 +45,10 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
   const reports = new NodeReports({ service, replica, node, store, quota, backups });
   const services = { service, admin, reports };
   const { app, sockets, atomicWrites, etcd } = createInterfaces(services, options);
+  const drainWrites = () => {
+    renewals.stopHolding();
+    return writeQueue.drain();
+  };
   if (config.logLevel === "debug") logApplied(options);
 
   return {
@@ -62,6 +66,8 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
       { drain: () => atomicWrites.drain() },
       { review: () => etcd.review(service.servingLeaderId), stop: () => etcd.stop() },
       { onTurn: () => version.onTurn(), stop: () => version.stop() },
+      { onTurn: (nowMs) => entryLimit.onTurn(nowMs) },
+      { drain: drainWrites, stop: () => renewals.stopHolding() },
       { onTurn: () => writeQueue.advance(), stop: () => writeQueue.stop() },
       { onTurn: () => events.onTurn(), stop: () => events.stop() },
       // A socket closes after the pending requests have failed, so that its client gets those failures.

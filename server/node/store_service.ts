@@ -13,13 +13,14 @@ import { ConsistentReads } from "../service/requests/consistent_reads.ts";
 import type { Callbacks, CallOptions, ReadConsistency, StoreService } from "../service/services.ts";
 import { NodeService, type NodeServiceOptions } from "./node_service.ts";
 import { Proposer } from "../service/requests/proposer.ts";
+import { type LeaseTerm, Renewals } from "../service/requests/renewals.ts";
 import { RevisionFeed } from "../service/watches/revision_feed.ts";
 import { ClusterVersion } from "../service/requests/cluster_version.ts";
 import { AuditLog } from "../auth/audit_log.ts";
 import { Guard } from "../auth/guard.ts";
 import { majorityDateMs } from "../auth/majority_date.ts";
 import type { MemoryJson } from "@raftkv/core/api";
-import { type Pin, Semaphore, viewPin, WriteQueue } from "../flow/mod.ts";
+import { EntryLimit, type Pin, Semaphore, viewPin, WriteQueue } from "../flow/mod.ts";
 
 /** Dependencies of the service of a store. */
 export interface ReplicatedStoreOptions extends NodeServiceOptions<CommandResult> {
@@ -33,7 +34,9 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
   readonly guard: Guard;
   readonly auditLog: AuditLog | null;
   readonly version: ClusterVersion;
+  readonly entryLimit: EntryLimit;
   readonly writeQueue: WriteQueue;
+  readonly renewals: Renewals;
   readonly #options: ReplicatedStoreOptions;
   readonly #reads: ConsistentReads;
   readonly #proposer: Proposer;
@@ -55,10 +58,18 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
       host,
       readIndex: (mode, limit, callbacks) => requests.readIndex(mode, limit, callbacks),
     });
+    this.entryLimit = new EntryLimit({ replica, disk: monitor, clock: host.clock });
     this.writeQueue = new WriteQueue({
       ...options,
       copies: machine.copies,
       budgetBytes: options.budget.sizeBytes,
+      limit: this.entryLimit,
+    });
+    this.renewals = new Renewals({
+      clock: host.clock,
+      heartbeatMs: config.timing.heartbeatMs,
+      queue: this.writeQueue,
+      termOf: (lease) => this.#termOf(lease),
     });
     this.guard = new Guard(machine, options.credentials, {
       dateMs: () => majorityDateMs(replica, host.clock),
@@ -70,6 +81,7 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
       guard: this.guard,
       version: this.version,
       queue: this.writeQueue,
+      renewals: this.renewals,
       requests,
     });
     const directory = config.dataDirectory;
@@ -112,6 +124,14 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
     callbacks: Callbacks<KvReader>,
   ): void {
     this.#reads.readThen(consistency, options, callbacks);
+  }
+
+  /** Returns the time of a lease; null if it is unknown, or the node's state may be old. */
+  #termOf(lease: number): LeaseTerm | null {
+    const { machine, monitor } = this.#options;
+    const term = this.hasState && this.servingLeaderId !== null ? machine.leaseTerm(lease) : null;
+    // The store's clock moves only with entries.
+    return term && { ttlMs: term.ttlMs, leftMs: term.leftMs - monitor.idleMs };
   }
 }
 

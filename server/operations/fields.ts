@@ -153,7 +153,7 @@ export interface CallFields {
 /** Converts these fields into the options of a call. */
 export function callOf(
   { timeout, explain = false }: CallFields,
-): Required<Omit<CallOptions, "caller" | "client">> {
+): Required<Pick<CallOptions, "timeoutMs" | "explain">> {
   return { timeoutMs: timeout ?? TIMEOUT_MS_DEFAULT, explain };
 }
 

@@ -69,10 +69,12 @@ export interface TimeLimit {
 export interface CallOptions extends TimeLimit {
   /** Whether the result includes timings. */
   readonly explain?: boolean;
-  /** The sender of a command; nobody if not given. */
+  /** The sender of a command; the node itself if not given. */
   readonly caller?: Caller;
   /** The connection of a client that sends many calls at a time. They keep their order. */
   readonly client?: Pipeline | undefined;
+  /** Stands for any other connection. Its writes take their turns together. */
+  readonly connection?: object | undefined;
 }
 
 /** Callbacks for the end of a call, of which one is called once. They cost less than a promise. */

@@ -148,12 +148,20 @@ export function readKeyAt(
 }
 
 /** Returns a lease with its remaining time by the state's clock. */
-export function readLeaseTime({ leases, clock }: ReadSource, id: number): LeaseTime | null {
+export function readLeaseTime(source: ReadSource, id: number): LeaseTime | null {
+  const term = readLeaseTerm(source, id);
+  return term && { id, ...term, keys: source.leases.keysOf(id) };
+}
+
+/** Reads the times of a lease. */
+export function readLeaseTerm(
+  { leases, clock }: ReadSource,
+  id: number,
+): Pick<LeaseTime, "ttlMs" | "leftMs"> | null {
   const lease = leases.get(id);
   if (lease === undefined) return null;
   const nowMs = lease.deadlineRevision === undefined ? clock.nowMs : clock.dateMs;
-  const leftMs = Math.max(0, lease.expiresMs - nowMs);
-  return { id, ttlMs: lease.ttlMs, leftMs, keys: leases.keysOf(id) };
+  return { ttlMs: lease.ttlMs, leftMs: Math.max(0, lease.expiresMs - nowMs) };
 }
 
 /** Reads one page of a range. */

@@ -3,6 +3,7 @@
 import { LIMITS } from "@raftkv/core";
 import type { Caller } from "@raftkv/core/kv";
 import { bearerIn, requestIdOf } from "../../auth/tokens.ts";
+import { timeLeftMs } from "../../flow/mod.ts";
 import type { Client } from "../../listener/message.ts";
 import { apiErrorOf } from "../../service/calls/error_response.ts";
 import type { StoreService } from "../../service/services.ts";
@@ -61,9 +62,15 @@ export class Dispatcher {
    * stops, and would give up.
    *
    * @throws {GrpcError} if its metadata is malformed, or the node cannot serve it now
+   * @throws {ApiError} if it has waited too long for its turn
    */
-  open(name: MethodName, caller: Caller, metadata: Metadata): OpenCall {
-    const timeoutMs = timeoutMsOf(metadata.get("grpc-timeout"));
+  open(
+    name: MethodName,
+    { caller, client: { source: connection, waitedMs = 0 } }: { caller: Caller; client: Client },
+    metadata: Metadata,
+  ): OpenCall {
+    const givenMs = timeoutMsOf(metadata.get("grpc-timeout"));
+    const timeoutMs = givenMs === null ? null : timeLeftMs(givenMs, waitedMs);
     const requiresLeader = metadata.get("hasleader") === "true";
     if (this.service.isStopping) throw ETCD_ERRORS.stopped;
     if (requiresLeader && this.service.servingLeaderId === null) {
@@ -71,7 +78,7 @@ export class Dispatcher {
       if (isRefused) throw ETCD_ERRORS.noLeader;
     }
     return new OpenCall(
-      { caller, timeoutMs, requiresLeader },
+      { caller, connection, timeoutMs, requiresLeader },
       this.service.host.clock,
       this.#onSignaled,
     );
@@ -142,6 +149,7 @@ export class Dispatcher {
 /** A call from its beginning to its end. Most never use their signal, and cost no timer. */
 export class OpenCall implements Call {
   readonly caller: Caller;
+  readonly connection: object | undefined;
   readonly timeoutMs: number | null;
   readonly requiresLeader: boolean;
   hasProposed = false;
@@ -154,6 +162,7 @@ export class OpenCall implements Call {
 
   constructor(call: Omit<Call, "signal">, clock: Clock, onSignaled: (call: OpenCall) => void) {
     this.caller = call.caller;
+    this.connection = call.connection;
     this.timeoutMs = call.timeoutMs;
     this.requiresLeader = call.requiresLeader;
     this.#clock = clock;

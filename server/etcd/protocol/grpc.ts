@@ -2,7 +2,7 @@
 
 import type { Caller } from "@raftkv/core/kv";
 import { type GrpcHandler, type GrpcStream, refuseCall } from "../../listener/grpc.ts";
-import { type ResponseWindow, Semaphore, SMALL_REQUEST_BYTES } from "../../flow/mod.ts";
+import { Pace, type ResponseWindow, Semaphore, SMALL_REQUEST_BYTES } from "../../flow/mod.ts";
 import type { Observation, RouteMonitor } from "../../monitor/route_monitor.ts";
 import { requireToken } from "../../service/calls/service_call.ts";
 import {
@@ -64,6 +64,8 @@ class Exchange {
   #observation: Observation | null;
   /** The work since the last pause, in bytes. */
   #workBytes = 0;
+  /** Null unless the call may take any time. */
+  #pace: Pace | null = null;
 
   constructor(
     dispatcher: Dispatcher,
@@ -87,7 +89,8 @@ class Exchange {
     const { name, kind, request: type } = this.#route;
     try {
       const method = this.#dispatcher.implementationOf(name);
-      const call = this.#dispatcher.open(name, this.#caller, stream.headers);
+      const sender = { caller: this.#caller, client: stream };
+      const call = this.#dispatcher.open(name, sender, stream.headers);
       stream.onEnded = (reason) => call.end(reason);
       if (kind === "bidirectional") return void this.#serveLong(method, this.#requests(), call);
       const bytes = await stream.receive(this.#admit);
@@ -131,6 +134,8 @@ class Exchange {
     call: OpenCall,
   ): Promise<void> {
     const stream = this.#stream;
+    const { clock } = this.#dispatcher.service.host;
+    this.#pace = new Pace(() => clock.nowMs());
     this.#count(200);
     call.whenEnded((reason) => stream.end(reason));
     try {
@@ -218,7 +223,7 @@ class Exchange {
     this.#workBytes += sizeBytes + MESSAGE_WORK_BYTES;
     if (this.#workBytes < PIECE_BYTES) return false;
     this.#workBytes = 0;
-    return true;
+    return this.#pace?.isQuick() ?? true;
   }
 
   #fail(thrown: unknown): GrpcError {

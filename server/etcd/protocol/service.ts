@@ -10,6 +10,8 @@ export { GrpcError, STATUS, type StatusCode } from "./status.ts";
 /** One call of a method. */
 export interface Call {
   readonly caller: Caller;
+  /** Stands for its connection, if it has one. */
+  readonly connection?: object | undefined;
   /** The time limit that the client has set, from the beginning of the call; null if it has set none. */
   readonly timeoutMs: number | null;
   /** Whether the client wants the call refused, or ended, while the node knows no leader. */

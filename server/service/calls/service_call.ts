@@ -221,7 +221,9 @@ function run<Result>(
       if (call.precheck !== undefined && maybeEndEarly(service, call.precheck, pending)) return;
       const { command, respond, timeoutMs, explain = false } =
         call.atDate?.(service.guard.dateMs()) ?? call;
-      return service.proposeThen(command, { timeoutMs, explain, caller, client: pending.client }, {
+      const { client } = pending;
+      const { connection } = call;
+      return service.proposeThen(command, { timeoutMs, explain, caller, client, connection }, {
         resolve: (result, served) => finish(pending, () => respond(acceptedOf(result)), served),
         reject,
       });

@@ -1,7 +1,7 @@
 // The way of a command to the replica. It waits for the cluster's version if that is too old, gets the name
-// of its caller, and waits in the queue if it is costly.
+// of its caller, and waits in the queue if it is costly or many others are under way.
 
-import { invariant } from "@raftkv/core";
+import { ApiError, invariant } from "@raftkv/core";
 import { appliedVersionOf, encodeRequest, writeCostOf } from "@raftkv/core/internal";
 import {
   ANONYMOUS,
@@ -17,7 +17,14 @@ import type { ClusterVersion } from "./cluster_version.ts";
 import type { Callbacks, CallOptions } from "../services.ts";
 import type { ReplicaRequest, ReplicaRequests } from "./replica_requests.ts";
 import { writeSpans } from "../response_info.ts";
-import { PROPOSED_COST_MAX, type QueuedWrite, type WriteQueue } from "../../flow/mod.ts";
+import {
+  ABANDONED_MS,
+  type OnEnd,
+  PROPOSED_COST_MAX,
+  type QueuedWrite,
+  type WriteQueue,
+} from "../../flow/mod.ts";
+import type { Renewals } from "./renewals.ts";
 
 /** The parts of a node that a command passes. */
 export interface ProposerOptions {
@@ -27,7 +34,22 @@ export interface ProposerOptions {
   readonly guard: Guard;
   readonly version: ClusterVersion;
   readonly queue: WriteQueue;
+  readonly renewals: Renewals;
   readonly requests: ReplicaRequests<CommandResult>;
+}
+
+/** A command, and the call that it came with. */
+interface Proposal {
+  readonly command: Command;
+  readonly options: CallOptions;
+  readonly callbacks: Callbacks<CommandResult>;
+  /** Whether the entry names the caller, which it may only if all members read that. */
+  readonly namesCaller: boolean;
+}
+
+/** A proposal as the replica takes it. */
+interface EncodedProposal extends ReplicaRequest<CommandResult> {
+  readonly payload: Uint8Array;
 }
 
 /** Proposes the commands of one node's clients. */
@@ -51,23 +73,74 @@ export class Proposer {
     const isAuth = command.kind === "auth";
     const failure = isAuth || command.kind === "atomic_write" ? version.outdatedFailure() : null;
     if (failure !== null) return callbacks.reject(failure);
-    this.#send(command, options, callbacks, isAuth || guard.auth.isUsed);
+    this.#send({ command, options, callbacks, namesCaller: isAuth || guard.auth.isUsed });
   }
 
-  /** Proposes a command, after its caller if all members read that. */
-  #send(
-    command: Command,
-    options: CallOptions,
-    callbacks: Callbacks<CommandResult>,
-    namesCaller: boolean,
-  ): void {
-    const { host: { clock }, machine, monitor, guard, queue, requests } = this.#options;
-    const { resolve, reject } = callbacks;
+  #send(proposal: Proposal): void {
+    const { renewals, requests } = this.#options;
+    const { command, options, callbacks } = proposal;
+    // A command without a caller is the node's own.
+    if (requests.isStopping || options.caller === undefined) {
+      return requests.send(options, this.#encode(proposal));
+    }
+    switch (command.kind) {
+      case "lease_keep_alive":
+        if (!renewals.mayOvertake(command.lease)) return this.#write(proposal);
+        return this.#renew(command, proposal);
+      case "lease_grant":
+      case "etcd_lease_grant":
+      case "lease_revoke":
+        return this.#write({
+          ...proposal,
+          callbacks: followedBy(callbacks, [renewals.onChange(command.lease)]),
+        });
+      default:
+        return this.#write(proposal);
+    }
+  }
+
+  #renew({ lease, once }: Command & { kind: "lease_keep_alive" }, proposal: Proposal): void {
+    const { renewals } = this.#options;
+    const { options, callbacks } = proposal;
+    const repeats = once === undefined && options.explain !== true ? [] : null;
+    const encoded = this.#encode({ ...proposal, callbacks: followedBy(callbacks, repeats ?? []) });
+    const write = this.#queued(encoded, { options, cost: 1 });
+    if (repeats !== null && renewals.maybeShare(lease, write, callbacks)) return;
+    renewals.add(lease, { write, repeats });
+  }
+
+  #write(proposal: Proposal): void {
+    const { machine, queue, renewals, requests } = this.#options;
+    const { command, options } = proposal;
+    const encoded = this.#encode(proposal);
+    const cost = writeCostOf(machine, command, { sizeBytes: encoded.payload.length });
+    renewals.flush();
+    if (!queue.passes(cost, options.client)) {
+      return queue.add(this.#queued(encoded, { options, cost }));
+    }
+    const onEnd = queue.onPassed();
+    requests.send(options, {
+      inputOf: encoded.inputOf,
+      resolve: (reply) => {
+        onEnd();
+        encoded.resolve(reply);
+      },
+      reject: (thrown) => {
+        onEnd(isAbandoned(thrown, options.timeoutMs));
+        encoded.reject(thrown);
+      },
+    });
+  }
+
+  #encode(proposal: Proposal): EncodedProposal {
+    const { host: { clock }, monitor, guard } = this.#options;
+    const { command, options, callbacks: { resolve, reject }, namesCaller } = proposal;
     const caller = namesCaller ? guard.vouchFor(options.caller ?? ANONYMOUS) : null;
     const payload = encodeRequest(command, caller);
     const explains = options.explain === true;
     const startMs = explains ? clock.nowMs() : 0;
-    const request: ReplicaRequest<CommandResult> = {
+    return {
+      payload,
       inputOf: (requestId, deadlineMs) => ({
         kind: "propose",
         requestId,
@@ -80,7 +153,7 @@ export class Proposer {
         const { result, trace } = reply;
         if (!namesCaller && result.kind === "refused" && result.reason === "unauthenticated") {
           // The cluster has begun to require tokens, and this node had not applied that yet.
-          return this.#send(command, options, callbacks, true);
+          return this.#send({ ...proposal, namesCaller: true });
         }
         if (trace === undefined) return resolve(result);
         resolve(result, { spans: writeSpans(trace, { startMs, endMs: clock.nowMs() }) });
@@ -90,40 +163,59 @@ export class Proposer {
         reject(thrown);
       },
     };
-    const { client, timeoutMs } = options;
-    const cost = writeCostOf(machine, command, { sizeBytes: payload.length });
-    if (requests.isStopping || queue.passes(cost, client)) return requests.send(options, request);
-    this.#enqueue(request, { payload, cost, client, deadlineMs: clock.nowMs() + timeoutMs });
   }
 
-  #enqueue(
-    { inputOf, resolve, reject }: ReplicaRequest<CommandResult>,
-    write: Omit<QueuedWrite, "propose" | "reject">,
-  ): void {
-    const { host: { clock, scheduler }, queue, requests } = this.#options;
-    const propose = (onEnd: () => void) => {
+  /** Returns a proposal as the queue takes it. */
+  #queued(
+    { payload, inputOf, resolve, reject }: EncodedProposal,
+    { options, cost }: { readonly options: CallOptions; readonly cost: number },
+  ): QueuedWrite {
+    const { host: { clock, scheduler }, requests } = this.#options;
+    const deadlineMs = clock.nowMs() + options.timeoutMs;
+    const propose = (onEnd: OnEnd) => {
       const startMs = clock.nowMs();
-      requests.send({ timeoutMs: write.deadlineMs - startMs }, {
+      requests.send({ timeoutMs: deadlineMs - startMs }, {
         inputOf,
         resolve: (reply) => {
           const respond = () => {
             resolve(reply);
-            if (write.cost < 2 * PROPOSED_COST_MAX || requests.isStopping) onEnd();
+            if (cost < 2 * PROPOSED_COST_MAX || requests.isStopping) onEnd();
             // The other nodes apply it only now. Without a rest, a cheap write would meet two such entries.
-            else clock.setTimer(Math.min(clock.nowMs() - startMs, REST_MS_MAX), onEnd);
+            else clock.setTimer(Math.min(clock.nowMs() - startMs, REST_MS_MAX), () => onEnd());
           };
-          if (write.cost < PROPOSED_COST_MAX || requests.isStopping) respond();
+          if (cost < PROPOSED_COST_MAX || requests.isStopping) respond();
           // The response may be as much work as the entry that this turn has applied.
           else scheduler.defer(respond, "prompt");
         },
         reject: (thrown) => {
           reject(thrown);
-          onEnd();
+          onEnd(isAbandoned(thrown, deadlineMs - startMs));
         },
       });
     };
-    queue.add({ ...write, propose, reject });
+    const { client, connection, caller: { credential, address } = ANONYMOUS } = options;
+    const owner = credential || address;
+    return { payload, cost, client, connection, owner, deadlineMs, propose, reject };
   }
+}
+
+/** Returns callbacks that end a call, and then the others that the list has by then. */
+function followedBy(
+  first: Callbacks<CommandResult>,
+  others: readonly Callbacks<CommandResult>[],
+): Callbacks<CommandResult> {
+  return {
+    resolve: (result, served) => {
+      for (const each of [first, ...others]) each.resolve(result, served);
+    },
+    reject: (thrown) => {
+      for (const each of [first, ...others]) each.reject(thrown);
+    },
+  };
+}
+
+function isAbandoned(thrown: unknown, timeoutMs: number): boolean {
+  return timeoutMs < ABANDONED_MS && thrown instanceof ApiError && thrown.code === "timeout";
 }
 
 /** The longest rest after one of the costliest writes. */

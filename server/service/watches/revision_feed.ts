@@ -48,6 +48,8 @@ export class RevisionFeed {
   #authGeneration: object;
   /** The calls resumed since the last turn of the replica. */
   #resumedCount = 0;
+  /** The calls that the last deferred slice is to resume; null once it has run. */
+  #group: (() => void)[] | null = null;
   #isWaking = false;
   #trimAtMs = 0;
   #tokenCheckAtMs = 0;
@@ -103,7 +105,7 @@ export class RevisionFeed {
         timer.cancel();
         reads.delete(wake);
         if (reads.size === 0) this.#reads.delete(revision);
-        this.resume(resolve);
+        this.#resumeInGroup(resolve);
       };
       const timer = this.#host.clock.setTimer(waitMsMax, wake);
       reads.add(wake);
@@ -114,6 +116,18 @@ export class RevisionFeed {
   resume(call: () => void): void {
     if (++this.#resumedCount <= RESUMED_AT_ONCE_MAX) call();
     else this.#host.scheduler.defer(call);
+  }
+
+  /** Lets short calls share a slice, so that their responses to one connection share a write. */
+  #resumeInGroup(call: () => void): void {
+    if (this.#group !== null && this.#group.length < RESUMED_AT_ONCE_MAX) {
+      return void this.#group.push(call);
+    }
+    const group = this.#group = [call];
+    this.resume(() => {
+      if (this.#group === group) this.#group = null;
+      for (const each of group) each();
+    });
   }
 
   /**

@@ -1,0 +1,59 @@
+// Finds the copies among the writes of the queue: attempts of one request. The leader appends a copy and
+// its original once if both are pending there, so the queue lets them go together.
+
+import type { CommandCopies } from "@raftkv/core/replica";
+
+interface Group<Write> {
+  readonly hash: number;
+  readonly payload: Uint8Array;
+  readonly waiting: Set<Write>;
+  readonly underWay: Set<Write>;
+}
+
+/** The writes that have a request key, from their arrival to their end. */
+export class CopyGroups<Write extends { readonly payload: Uint8Array }> {
+  readonly #copies: Pick<CommandCopies<unknown>, "hashOf" | "isCopy">;
+  readonly #byHash = new Map<number, Group<Write>>();
+  readonly #byWrite = new Map<Write, Group<Write>>();
+
+  constructor(copies: Pick<CommandCopies<unknown>, "hashOf" | "isCopy">) {
+    this.#copies = copies;
+  }
+
+  /** Adds a write that waits. One that shares only its hash with an earlier write joins no group. */
+  add(write: Write): void {
+    const { payload } = write;
+    const hash = this.#copies.hashOf(payload);
+    if (hash === null) return;
+    const known = this.#byHash.get(hash);
+    if (known !== undefined && !this.#copies.isCopy(payload, known.payload)) return;
+    const group = known ?? { hash, payload, waiting: new Set(), underWay: new Set() };
+    group.waiting.add(write);
+    this.#byHash.set(hash, group);
+    this.#byWrite.set(write, group);
+  }
+
+  /** Whether a copy of a waiting write is under way. */
+  isUnderWay(write: Write): boolean {
+    return (this.#byWrite.get(write)?.underWay.size ?? 0) > 0;
+  }
+
+  /** Notes that a write is proposed. Returns the waiting copies if it is the first of them that is. */
+  onProposed(write: Write): readonly Write[] {
+    const group = this.#byWrite.get(write);
+    if (group === undefined) return [];
+    group.waiting.delete(write);
+    group.underWay.add(write);
+    return group.underWay.size === 1 ? [...group.waiting] : [];
+  }
+
+  /** Removes a write that has ended. */
+  delete(write: Write): void {
+    const group = this.#byWrite.get(write);
+    if (group === undefined) return;
+    this.#byWrite.delete(write);
+    group.waiting.delete(write);
+    group.underWay.delete(write);
+    if (group.waiting.size + group.underWay.size === 0) this.#byHash.delete(group.hash);
+  }
+}

@@ -1,0 +1,160 @@
+// The renewals of leases on their way to the queue of writes. A fleet of idle clients sends little else,
+// and an entry by itself costs a sync and several messages on every node. So a node lets renewals wait for
+// each other while many arrive, for at most a heartbeat.
+//
+// A renewal is not held if that could cost its lease, or slow down a client that waits for it to send the
+// next. Any other write takes the held renewals along, ahead of itself.
+
+import type { CommandResult } from "@raftkv/core/kv";
+import type { QueuedWrite, WriteQueue } from "../../flow/mod.ts";
+import type { Clock, Timer } from "../../host/host.ts";
+import type { Callbacks } from "../services.ts";
+
+/** The time that a lease has, by the state of this node. */
+export interface LeaseTerm {
+  readonly ttlMs: number;
+  readonly leftMs: number;
+}
+
+/** The node of the renewals. */
+export interface RenewalsOptions {
+  readonly clock: Clock;
+  readonly heartbeatMs: number;
+  readonly queue: Pick<WriteQueue, "add" | "expedite">;
+  /** Returns the time of a lease; null if the node cannot tell. */
+  readonly termOf: (lease: number) => LeaseTerm | null;
+}
+
+/** A renewal that is not proposed yet. */
+export interface Renewal {
+  readonly write: QueuedWrite;
+  /** The later renewals that end with it; null if none may. */
+  readonly repeats: Callbacks<CommandResult>[] | null;
+}
+
+/** Holds renewals, and keeps them in order with the grant and the revocation of their lease. */
+export class Renewals {
+  readonly #options: RenewalsOptions;
+  /** The renewals of each lease that are held or in the queue. */
+  readonly #waiting = new Map<number, { all: Set<QueuedWrite>; last: Renewal }>();
+  /** The number of pending grants and revocations of each lease. */
+  readonly #changes = new Map<number, number>();
+  readonly #lastRenewalMs = new WeakMap<object, number>();
+  #held: QueuedWrite[] = [];
+  #isStopping = false;
+  #timer: Timer | null = null;
+  /** A leaky bucket of the recent renewals, and the time of its level. */
+  #recent = 0;
+  #recentAtMs = 0;
+
+  constructor(options: RenewalsOptions) {
+    this.#options = options;
+  }
+
+  /** Whether a renewal of this lease may overtake other writes. */
+  mayOvertake(lease: number): boolean {
+    return !this.#changes.has(lease);
+  }
+
+  /** Lets the renewals of a lease go before its grant or revocation. Returns the callbacks for its end. */
+  onChange(lease: number): Callbacks<unknown> {
+    this.flush();
+    for (const write of this.#waiting.get(lease)?.all ?? []) this.#options.queue.expedite(write);
+    this.#changes.set(lease, (this.#changes.get(lease) ?? 0) + 1);
+    const onEnd = () => {
+      const count = this.#changes.get(lease)! - 1;
+      if (count === 0) this.#changes.delete(lease);
+      else this.#changes.set(lease, count);
+    };
+    return { resolve: onEnd, reject: onEnd };
+  }
+
+  /** Lets a repeat end with a renewal of its token that is not proposed yet. Returns whether there is one. */
+  maybeShare(
+    lease: number,
+    { owner, deadlineMs }: Pick<QueuedWrite, "owner" | "deadlineMs">,
+    repeat: Callbacks<CommandResult>,
+  ): boolean {
+    const waiting = this.#waiting.get(lease);
+    if (waiting === undefined) return false;
+    const { write, repeats } = waiting.last;
+    const nowMs = this.#options.clock.nowMs();
+    // The repeat must neither outlast its own time, nor lose much of it.
+    const hasTime = write.deadlineMs <= deadlineMs && write.deadlineMs >= (nowMs + deadlineMs) / 2;
+    const isShared = waiting.all.has(write) && repeats !== null && repeats.length < REPEATS_MAX &&
+      write.owner === owner && hasTime;
+    if (isShared) repeats.push(repeat);
+    return isShared;
+  }
+
+  /** Hands a renewal to the queue, now or within a heartbeat. */
+  add(lease: number, { write: given, repeats }: Renewal): void {
+    const all = this.#waiting.get(lease)?.all ?? new Set();
+    const leave = () => {
+      all.delete(write);
+      if (all.size === 0) this.#waiting.delete(lease);
+    };
+    const write: QueuedWrite = {
+      ...given,
+      isRenewal: true,
+      propose: (onEnd) => {
+        leave();
+        given.propose(onEnd);
+      },
+      reject: (failure) => {
+        leave();
+        given.reject(failure);
+      },
+    };
+    this.#waiting.set(lease, { all: all.add(write), last: { write, repeats } });
+    this.#held.push(write);
+    const { clock, heartbeatMs } = this.#options;
+    if (this.#mayHold(lease, write)) this.#timer ??= clock.setTimer(heartbeatMs, this.flush);
+    else this.flush();
+  }
+
+  /** Hands the held renewals to the queue. */
+  readonly flush = (): void => {
+    if (this.#held.length === 0) return;
+    const held = this.#held;
+    this.#held = [];
+    this.#timer?.cancel();
+    this.#timer = null;
+    for (const write of held) this.#options.queue.add(write);
+  };
+
+  /** Holds no more renewals: the node is about to stop. */
+  stopHolding(): void {
+    this.#isStopping = true;
+    this.flush();
+  }
+
+  #mayHold(lease: number, { client, connection = client, deadlineMs }: QueuedWrite): boolean {
+    if (connection === undefined || this.#isStopping) return false;
+    const { clock, heartbeatMs, termOf } = this.#options;
+    const nowMs = clock.nowMs();
+    const lastMs = this.#lastRenewalMs.get(connection) ?? -Infinity;
+    this.#lastRenewalMs.set(connection, nowMs);
+    if (nowMs - lastMs < 2 * heartbeatMs || !this.#countArrival(nowMs)) return false;
+    const term = termOf(lease);
+    const spareMs = SPARE_HEARTBEATS * heartbeatMs;
+    return term !== null && term.leftMs >= Math.max(term.ttlMs / 2, spareMs) &&
+      deadlineMs - nowMs >= spareMs;
+  }
+
+  /** Counts a renewal, and returns whether many arrive. */
+  #countArrival(nowMs: number): boolean {
+    const leaked = MANY_IN_A_HEARTBEAT * (nowMs - this.#recentAtMs) / this.#options.heartbeatMs;
+    this.#recent = Math.min(Math.max(0, this.#recent - leaked) + 1, 2 * RECENT_MIN);
+    this.#recentAtMs = nowMs;
+    return this.#recent >= RECENT_MIN;
+  }
+}
+
+/** Renewals are many once `RECENT_MIN` more have arrived than this rate accounts for. */
+const MANY_IN_A_HEARTBEAT = 2;
+const RECENT_MIN = 8;
+/** The time that the lease of a held renewal has left at least, and so does its request. */
+const SPARE_HEARTBEATS = 10;
+/** Most renewals that take the result of one. The queue does not count their memory. */
+const REPEATS_MAX = 32;

@@ -1,0 +1,368 @@
+// The order in which a node proposes writes and renewals. The replica is the test's, and so is the time.
+
+import { assertEquals } from "@std/assert";
+import type { ApiError } from "@raftkv/core/api";
+import {
+  ANONYMOUS,
+  type Command,
+  type CommandResult,
+  type Key,
+  KvStateMachine,
+} from "@raftkv/core/kv";
+import type { Input } from "@raftkv/core/replica";
+import { Guard } from "../../../server/auth/guard.ts";
+import { WriteQueue } from "../../../server/flow/mod.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
+import { Monitor } from "../../../server/monitor/monitor.ts";
+import type { ClusterVersion } from "../../../server/service/requests/cluster_version.ts";
+import { Proposer } from "../../../server/service/requests/proposer.ts";
+import { type LeaseTerm, Renewals } from "../../../server/service/requests/renewals.ts";
+import { ReplicaRequests } from "../../../server/service/requests/replica_requests.ts";
+import type { CallOptions } from "../../../server/service/services.ts";
+import { until } from "../../support/harness/until.ts";
+import { ManualClock } from "../../support/host.ts";
+
+const HEARTBEAT_MS = 100;
+
+interface Sending extends Partial<CallOptions> {
+  readonly token?: string;
+}
+
+/** A node that has two small writes and two renewals under way at most. */
+class Subject {
+  readonly clock = new ManualClock();
+  readonly replica = { term: 1, leaderId: "n1" as string | null };
+  /** The names of the proposed commands, and the ends of all. */
+  readonly proposed: string[] = [];
+  readonly ended: string[] = [];
+  term: LeaseTerm | null = { ttlMs: 10_000, leftMs: 6_000 };
+  readonly queue: WriteQueue;
+  readonly #proposer: Proposer;
+  readonly #requests: ReplicaRequests<CommandResult>;
+  readonly #underWay = new Map<string, number>();
+
+  constructor({ entriesMax = 2, budgetBytes = Infinity } = {}) {
+    const { clock, replica } = this;
+    const host = { ...systemHost, clock };
+    const machine = new KvStateMachine();
+    const { copies } = machine;
+    this.queue = new WriteQueue({ replica, host, copies, budgetBytes, limit: { entriesMax } });
+    this.#requests = new ReplicaRequests((input) => this.#onInput(input), clock);
+    const guard = new Guard(machine, { vouched: new Map(), hasRootToken: false }, clock);
+    // The name of a command travels as the id of its request.
+    Object.defineProperty(guard, "auth", { value: { isUsed: true } });
+    this.#proposer = new Proposer({
+      host,
+      machine,
+      guard,
+      monitor: new Monitor(host),
+      version: {} as ClusterVersion,
+      queue: this.queue,
+      renewals: new Renewals({
+        clock,
+        heartbeatMs: HEARTBEAT_MS,
+        queue: this.queue,
+        termOf: () => this.term,
+      }),
+      requests: this.#requests,
+    });
+  }
+
+  send(names: string, command: Command, { token = "app", ...options }: Sending = {}): void {
+    for (const name of names.split(" ")) {
+      const caller = { ...ANONYMOUS, credential: token.padEnd(32), requestId: `<${name}>` };
+      this.#proposer.propose(command, { timeoutMs: 5_000, caller, ...options }, {
+        resolve: () => this.ended.push(name),
+        reject: (thrown) => {
+          const { code, outcome } = thrown as ApiError;
+          this.ended.push(`${name} ${code} ${outcome}`);
+        },
+      });
+    }
+  }
+
+  write(names: string, options?: Sending): void {
+    this.send(names, { kind: "open_session" }, options);
+  }
+
+  renew(names: string, lease: number, options?: Sending): void {
+    this.send(names, { kind: "lease_keep_alive", lease }, options);
+  }
+
+  /** Sends a command of the node itself. */
+  writeOwn(): void {
+    const callbacks = { resolve() {}, reject() {} };
+    this.#proposer.propose({ kind: "open_session" }, { timeoutMs: 5_000 }, callbacks);
+  }
+
+  /** Sends renewals of so many clients that the node holds the next. */
+  gatherCrowd(): void {
+    for (let lease = 101; lease < 120; lease++) this.renew(`${lease}`, lease, { connection: {} });
+    this.pass(HEARTBEAT_MS);
+    this.applyAll();
+    this.proposed.length = this.ended.length = 0;
+  }
+
+  apply(name: string): void {
+    const result = { kind: "session_opened", session: 1, revision: 1 } as CommandResult;
+    this.#end(name, { kind: "applied", index: 1, result });
+  }
+
+  timeOut(name: string): void {
+    this.#end(name, { kind: "failed", reason: "timeout" });
+  }
+
+  /** Applies one entry at a time, until none is left. */
+  applyAll(): void {
+    for (const name of this.#underWay.keys()) this.apply(name);
+  }
+
+  pass(ms: number): void {
+    this.clock.advance(ms);
+    this.queue.advance();
+  }
+
+  #end(name: string, reply: object): void {
+    const requestId = this.#underWay.get(name)!;
+    this.#underWay.delete(name);
+    this.#requests.onReply({ ...reply, requestId } as never);
+    this.queue.advance();
+  }
+
+  #onInput(input: Input): void {
+    if (input.kind !== "propose") return;
+    const name = /<(\w+)>/.exec(new TextDecoder().decode(input.payload))?.[1] ?? "own";
+    this.proposed.push(name);
+    this.#underWay.set(name, input.requestId);
+  }
+}
+
+const socket = () => ({ client: { pendingBytes: 0 } });
+
+Deno.test("writes beyond the limit wait, and all succeed in the order of their connection", () => {
+  for (const sending of [socket(), { connection: {} }]) {
+    const subject = new Subject();
+    subject.write("a b c d e", sending);
+    assertEquals(subject.proposed, ["a", "b"]);
+    subject.applyAll();
+    assertEquals(subject.ended, ["a", "b", "c", "d", "e"]);
+  }
+});
+
+Deno.test("tokens take turns, and so do the connections of each", () => {
+  const subject = new Subject();
+  const many = (name: string) => Array.from({ length: 100 }, (_, at) => name + at).join(" ");
+  subject.write(many("a"), { connection: {} });
+  subject.write(many("b"), socket());
+  subject.write(many("x"), { token: "other", connection: {} });
+  subject.applyAll();
+  const first = subject.proposed.slice(0, 122);
+  const counts = ["a", "b", "x"].map((name) => first.filter((each) => each[0] === name).length);
+  assertEquals(counts, [32, 30, 60]);
+});
+
+Deno.test("a small write waits for no costly one, unless its socket has sent that", () => {
+  const [subject, pipeline, connection] = [new Subject({ entriesMax: 9 }), socket(), {}];
+  const value = new Uint8Array(2 ** 20);
+  const put = { kind: "put", key: "k" as Key, value, encoding: "bytes" } as const;
+  const costly: Command = { kind: "commit", operations: [put] };
+  subject.send("big1 big2", costly, pipeline);
+  subject.send("big3", costly, { connection });
+  subject.write("behind", pipeline);
+  subject.write("beside", { connection });
+  assertEquals(subject.proposed, ["big1", "beside"]);
+});
+
+Deno.test("a command of the node itself passes", () => {
+  const subject = new Subject();
+  subject.write("a b c");
+  subject.writeOwn();
+  assertEquals(subject.proposed, ["a", "b", "own"]);
+});
+
+Deno.test("a write whose time runs out in the queue is never proposed", () => {
+  const [subject, sending] = [new Subject(), socket()];
+  subject.write("a b", sending);
+  subject.write("hasty", { ...sending, timeoutMs: 1_000 });
+  subject.write("patient", sending);
+  subject.clock.advance(1_000);
+  subject.applyAll();
+  assertEquals(subject.proposed, ["a", "b", "patient"]);
+  assertEquals(subject.ended, ["a", "hasty overloaded not_applied", "b", "patient"]);
+});
+
+Deno.test("a write is dropped once its result would come too late", () => {
+  const subject = new Subject({ entriesMax: 1 });
+  subject.write("a b");
+  subject.write("late", { timeoutMs: 2_000 });
+  subject.pass(1_400);
+  subject.apply("a");
+  subject.pass(400);
+  subject.apply("b");
+  assertEquals(subject.ended, ["a", "b", "late overloaded not_applied"]);
+});
+
+Deno.test("short timeouts let no more writes into the log", () => {
+  const subject = new Subject();
+  subject.write("a b", { timeoutMs: 50 });
+  subject.write("c");
+  subject.timeOut("a");
+  subject.pass(999);
+  assertEquals(subject.proposed, ["a", "b"]);
+  subject.pass(1);
+  assertEquals(subject.proposed, ["a", "b", "c"]);
+});
+
+Deno.test("waiting writes are bounded by bytes, and a full queue still takes another token's", async () => {
+  const subject = new Subject({ budgetBytes: 64 * 1_024 / 0.75 });
+  subject.write(Array.from({ length: 67 }, (_, at) => `w${at}`).join(" "));
+  subject.write("other", { token: "other" });
+  assertEquals(subject.ended, ["w66 overloaded not_applied"]);
+  subject.pass(5_000);
+  await until("all to time out", () => subject.ended.length === 66);
+  subject.write("again");
+  subject.applyAll();
+  assertEquals(subject.ended.at(-1), "again");
+});
+
+Deno.test("a renewal overtakes the writes of its own connection", () => {
+  const [subject, sending] = [new Subject(), socket()];
+  subject.write("a b c", sending);
+  subject.renew("renewal", 1, sending);
+  assertEquals(subject.proposed, ["a", "b", "renewal"]);
+});
+
+for (const change of [{ kind: "lease_revoke" }, { kind: "lease_grant", ttlMs: 1_000 }] as const) {
+  Deno.test(`a renewal and the ${change.kind} of its lease keep their order`, () => {
+    const [subject, sending] = [new Subject(), socket()];
+    subject.write("a b c", sending);
+    subject.send("change", { ...change, lease: 1 }, sending);
+    subject.renew("after", 1, sending);
+    subject.applyAll();
+    assertEquals(subject.proposed.splice(0), ["a", "b", "c", "change", "after"]);
+    subject.renew("x", 8, sending);
+    subject.renew("y", 9, sending);
+    subject.renew("before", 1, sending);
+    subject.send("change", { ...change, lease: 1 }, sending);
+    assertEquals(subject.proposed, ["x", "y", "before", "change"]);
+  });
+}
+
+Deno.test("a flood of renewals takes turns with those of other tokens, and holds up no write", () => {
+  const subject = new Subject();
+  for (const lease of [1, 2, 3, 4, 5]) subject.renew(`a${lease}`, lease);
+  subject.renew("other", 9, { token: "other" });
+  subject.write("write");
+  subject.applyAll();
+  assertEquals(subject.proposed, ["a1", "a2", "write", "a3", "other", "a4", "a5"]);
+});
+
+Deno.test("renewals go on while a leader commits nothing, and writes do not", () => {
+  const subject = new Subject();
+  subject.write("a b c");
+  for (const lease of [1, 2, 3, 4, 5]) subject.renew(`r${lease}`, lease);
+  subject.pass(3 * HEARTBEAT_MS);
+  assertEquals(subject.proposed, ["a", "b", "r1", "r2", "r3", "r4"]);
+  subject.replica.leaderId = null;
+  subject.pass(3 * HEARTBEAT_MS);
+  assertEquals(subject.proposed.length, 6);
+});
+
+Deno.test("repeats of one token share an entry until that is proposed", () => {
+  const subject = new Subject();
+  subject.renew("first second waiting repeat", 1);
+  subject.renew("foreign", 1, { token: "other" });
+  subject.renew("hasty", 1, { token: "other", timeoutMs: 1_000 });
+  subject.applyAll();
+  assertEquals(subject.proposed, ["first", "second", "waiting", "foreign", "hasty"]);
+  assertEquals(subject.ended, ["first", "second", "waiting", "repeat", "foreign", "hasty"]);
+});
+
+Deno.test("a repeat shares no entry with a renewal whose time is nearly over", () => {
+  const subject = new Subject();
+  subject.replica.leaderId = null;
+  subject.renew("first second old", 1);
+  subject.pass(4_900);
+  subject.renew("new", 1);
+  subject.pass(100);
+  subject.applyAll();
+  assertEquals(subject.ended, ["old no_leader not_applied", "first", "second", "new"]);
+});
+
+Deno.test("a node that is about to stop proposes the writes that wait, and lets no more wait", () => {
+  const subject = new Subject();
+  subject.write("a b c");
+  assertEquals(subject.queue.drain(), false);
+  subject.write("late");
+  subject.applyAll();
+  assertEquals(subject.ended, ["late stopping not_applied", "a", "b", "c"]);
+  assertEquals(subject.queue.drain(), true);
+});
+
+Deno.test("a renewal with a request key has an entry of its own", () => {
+  const subject = new Subject();
+  subject.renew("first second waiting", 1);
+  subject.send("keyed", { kind: "lease_keep_alive", lease: 1, once: { idempotencyKey: "k" } });
+  subject.renew("plain", 1);
+  subject.applyAll();
+  assertEquals(subject.proposed.slice(2), ["waiting", "keyed", "plain"]);
+});
+
+Deno.test("among many, a renewal is held for a heartbeat, and answered once it is applied", () => {
+  const subject = new Subject();
+  subject.gatherCrowd();
+  subject.renew("a", 1, { connection: {} });
+  subject.pass(HEARTBEAT_MS - 1);
+  subject.renew("b", 2, socket());
+  assertEquals(subject.proposed, []);
+  subject.pass(1);
+  assertEquals([subject.proposed, subject.ended], [["a", "b"], []]);
+  assertEquals(subject.clock.timerCount, 0);
+});
+
+Deno.test("the renewals of a few clients are not held", () => {
+  const subject = new Subject();
+  for (let lease = 1; lease <= 100; lease++) {
+    subject.renew(`r${lease}`, lease, { connection: {} });
+    assertEquals(subject.proposed.length, lease);
+    subject.applyAll();
+    subject.pass(HEARTBEAT_MS / 2);
+  }
+});
+
+const URGENT: Record<string, { term?: LeaseTerm | null; sending?: Sending }> = {
+  "its lease has less than half of its time": { term: { ttlMs: 60_000, leftMs: 29_000 } },
+  "its lease has few heartbeats left": { term: { ttlMs: 1_000, leftMs: 900 } },
+  "the time of its lease is unknown": { term: null },
+  "its request has little time": { sending: { timeoutMs: 500 } },
+};
+
+for (const [reason, { term, sending }] of Object.entries(URGENT)) {
+  Deno.test(`a renewal is not held if ${reason}`, () => {
+    const subject = new Subject();
+    subject.gatherCrowd();
+    if (term !== undefined) subject.term = term;
+    subject.renew("urgent", 1, { connection: {}, ...sending });
+    assertEquals(subject.proposed, ["urgent"]);
+  });
+}
+
+Deno.test("a client that renews one lease after the other is held once", () => {
+  const [subject, connection] = [new Subject(), {}];
+  subject.gatherCrowd();
+  subject.renew("first", 1, { connection });
+  subject.pass(HEARTBEAT_MS);
+  for (let lease = 2; lease <= 50; lease++) {
+    subject.applyAll();
+    subject.renew(`r${lease}`, lease, { connection });
+    assertEquals(subject.proposed.length, lease);
+  }
+});
+
+Deno.test("a write takes the held renewals along, ahead of itself", () => {
+  const subject = new Subject();
+  subject.gatherCrowd();
+  subject.renew("held", 1, { connection: {} });
+  subject.write("write");
+  assertEquals([subject.proposed, subject.clock.timerCount], [["held", "write"], 0]);
+});
