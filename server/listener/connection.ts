@@ -32,6 +32,13 @@ export interface CoarseClock {
   readonly dateText: string;
 }
 
+/** A request that has arrived, as far as its turn depends on it. */
+export interface Arrival {
+  /** Whether it is a probe or a renewal that may overtake other requests. */
+  readonly isUrgent: boolean;
+  readonly headers: ReadonlyMap<string, string>;
+}
+
 /** Dependencies of a connection. */
 export interface ConnectionOptions {
   readonly host: Host;
@@ -40,6 +47,8 @@ export interface ConnectionOptions {
   readonly handleGrpc?: GrpcHandler | undefined;
   readonly limits: ListenerLimits;
   readonly clock: CoarseClock;
+  /** Returns null if a request may begin at once, and else a promise for the time that it has waited. */
+  readonly turnOf?: (arrival: Arrival) => Promise<number> | null;
   /** Counts bytes of bodies that have arrived. */
   readonly onReceived?: (sizeBytes: number) => void;
   /** The budget in which large requests wait for room. Without it, they are read at once. */
@@ -69,6 +78,8 @@ export function end(stream: ByteStream): void {
 /** The open connections. */
 export class Connections implements CoarseClock {
   readonly #connections = new Set<Connection>();
+  /** Those of them that are in the port's reserve. */
+  readonly #inReserve = new Set<Connection>();
   readonly #host: Host;
   readonly #timer: Pick<Timer, "cancel">;
   readonly #tickMs: number;
@@ -102,13 +113,20 @@ export class Connections implements CoarseClock {
     return this.#connections.size;
   }
 
-  add(connection: Connection): void {
+  /** The number of those in the port's reserve. */
+  get sizeInReserve(): number {
+    return this.#inReserve.size;
+  }
+
+  add(connection: Connection, isInReserve = false): void {
     this.#connections.add(connection);
+    if (isInReserve) this.#inReserve.add(connection);
   }
 
   /** Removes a connection that has ended. */
   delete(connection: Connection): void {
     this.#connections.delete(connection);
+    this.#inReserve.delete(connection);
     if (this.size === 0) this.#onEmpty();
   }
 
@@ -117,16 +135,21 @@ export class Connections implements CoarseClock {
     if ((this.#uncheckedBytes += sizeBytes) >= this.#heldBytesMax / 16) this.#limitHeld();
   };
 
-  /** Closes the connection that has waited longest for a request. Returns whether any was waiting. */
-  evict(): boolean {
+  /** Returns the connection outside the reserve that has waited longest for a request, if any waits. */
+  longestWaiting(): Connection | undefined {
     let oldest: Connection | undefined;
     for (const connection of this.#connections) {
-      if (connection.waitingSinceMs < (oldest?.waitingSinceMs ?? Infinity)) oldest = connection;
+      const isOlder = connection.waitingSinceMs < (oldest?.waitingSinceMs ?? Infinity);
+      if (isOlder && !this.#inReserve.has(connection)) oldest = connection;
     }
-    if (oldest === undefined) return false;
-    oldest.terminate();
-    this.delete(oldest);
-    return true;
+    return oldest;
+  }
+
+  /** Ends a connection, and stops counting it at once. */
+  evict(connection: Connection | undefined): void {
+    if (connection === undefined) return;
+    connection.terminate();
+    this.delete(connection);
   }
 
   /** Closes all connections, at the latest after `waitMsMax`. */

@@ -9,7 +9,8 @@
 // So the listener reads the bytes itself. A connection passes these stages:
 //
 // 1. It is accepted if the limits allow one more. Otherwise it displaces the connection that has
-//    waited longest for a request, or is closed if none waits.
+//    waited longest for a request. If none waits, it enters the reserve for peers and probes
+//    (port_reserve.ts).
 // 2. If the node has a certificate, the first byte tells whether a TLS handshake follows
 //    (tls_server.ts).
 // 3. A strict parser reads HTTP/1.1 (http1/). In tests/server/listener, http1_rules_test.ts names
@@ -23,6 +24,8 @@
 //   deadlines, and bounds the bytes of unfinished requests and unread responses.
 // - The clock of the deadlines stands still while the process is paused, which is no fault of a
 //   client.
+// - Only so many handshakes and requests begin at once (../flow/intake.ts).
+//   Probes and renewals have a number of their own, and the messages of peers are not counted.
 // - A node with a data directory keeps some file descriptors free of connections.
 // - A client that lacks the required TLS or certificate reaches only `/livez` and `/readyz`.
 // - An error of `accept` or of one connection never ends the listener.
@@ -30,7 +33,13 @@
 import type { Duplex } from "node:stream";
 import { Reminder } from "@raftkv/core/reminder/internal";
 import { isOutOfFiles } from "@raftkv/storage";
-import { type Connection, type ConnectionOptions, Connections, end } from "./connection.ts";
+import {
+  type Arrival,
+  type Connection,
+  type ConnectionOptions,
+  Connections,
+  end,
+} from "./connection.ts";
 import { ConnectionSocket } from "./connection_socket.ts";
 import { Http1Connection } from "./http1/connection.ts";
 import { Http2Connection } from "./http2/connection.ts";
@@ -43,7 +52,11 @@ import type { ClientConnection } from "../monitor/client_monitor.ts";
 import { type Accepted, TlsServer } from "./tls_server.ts";
 import { TlsStream } from "./tls_stream.ts";
 import { upgradeFailure } from "./websocket_upgrade.ts";
-import type { ByteStream, IncomingConnection, Port, Resources } from "../host/host.ts";
+import type { ByteStream, IncomingConnection, Port } from "../host/host.ts";
+import { Intake, REQUESTS_IN_A_ROUND } from "../flow/mod.ts";
+import { OpenFiles } from "./open_files.ts";
+import { PortReserve, RESERVE_CONNECTIONS } from "./port_reserve.ts";
+import { isOpenProbe, mayUseReserve } from "./urgent_paths.ts";
 import { sleep } from "../host/clock.ts";
 
 /**
@@ -67,6 +80,11 @@ class PortListener implements NodeListener {
   readonly #accepting: Promise<void>;
   readonly #tls: TlsServer | null;
   readonly #files: OpenFiles | null;
+  readonly #reserve: PortReserve;
+  /** The connections that have sent no request yet. */
+  readonly #newcomers = new WeakMap<Connection, Admitted>();
+  readonly #requests: Intake;
+  readonly #urgentRequests: Intake;
   readonly #refusals = new Reminder();
   #isClosing = false;
 
@@ -74,6 +92,9 @@ class PortListener implements NodeListener {
     const { host, limits, credentials, dataDirectory = null } = options;
     this.#tls = credentials?.tlsMode ? new TlsServer(credentials, host) : null;
     this.#files = dataDirectory === null ? null : new OpenFiles(host.resources, dataDirectory);
+    this.#reserve = new PortReserve(host.clock);
+    this.#requests = new Intake(host, REQUESTS_IN_A_ROUND);
+    this.#urgentRequests = new Intake(host, REQUESTS_IN_A_ROUND);
     this.#options = options;
     this.#port = host.network.listen(options.address);
     this.host = this.#port.address.host;
@@ -96,6 +117,7 @@ class PortListener implements NodeListener {
     this.#port.close();
     await this.#accepting;
     await this.#connections.close(this.#options.limits.closeMsMax);
+    for (const part of [this.#requests, this.#urgentRequests, this.#tls]) part?.close();
     this.#webSockets.close();
   }
 
@@ -103,12 +125,13 @@ class PortListener implements NodeListener {
     while (!this.#isClosing) {
       try {
         const incoming = await this.#port.accept();
-        if (this.#hasRoom() || this.#connections.evict()) void this.#open(incoming);
+        if (this.#hasRoom() || this.#maybeMakeRoom()) void this.#open(incoming, false);
+        else if (this.#maybeAdmitToReserve(incoming)) void this.#open(incoming, true);
         else incoming.stream.close();
       } catch (error) {
         if (this.#isClosing) return;
         this.#report(error instanceof Error ? error.message : String(error));
-        if (isOutOfFiles(error)) this.#connections.evict();
+        if (isOutOfFiles(error)) this.#connections.evict(this.#connections.longestWaiting());
         await sleep(this.#options.host.clock, ACCEPT_PAUSE_MS);
       }
     }
@@ -116,36 +139,59 @@ class PortListener implements NodeListener {
 
   /** Whether the limits allow one more connection. */
   #hasRoom(): boolean {
-    const { size, nowMs } = this.#connections;
+    const { nowMs } = this.#connections;
+    const inReserve = this.#reserve.size;
+    const size = this.#connections.size - this.#connections.sizeInReserve;
     const limit = size >= this.#options.limits.connectionsMax
       ? "--connections-max"
-      : this.#files?.allows(size + 1, nowMs) === false
+      : this.#files?.allows(size + 1, { inReserve, nowMs }) === false
       ? "the limit of open files (ulimit -n)"
       : null;
     if (limit !== null) this.#report(`${size} are open, and ${limit} allows no more`);
     return limit === null;
   }
 
+  /** Displaces the connection that has waited longest. One without a request yet may be a peer's. */
+  #maybeMakeRoom(): boolean {
+    const oldest = this.#connections.longestWaiting();
+    if (oldest === undefined) return false;
+    const admitted = this.#newcomers.get(oldest);
+    if (admitted !== undefined && this.#maybeAdmitToReserve(admitted.incoming)) {
+      admitted.isInReserve = true;
+      this.#connections.add(oldest, true);
+    } else this.#connections.evict(oldest);
+    return true;
+  }
+
+  #maybeAdmitToReserve(incoming: IncomingConnection): boolean {
+    return this.#reserve.maybeAdmit(incoming, this.#files?.reserveMax ?? RESERVE_CONNECTIONS);
+  }
+
   #report(reason: string): void {
     if (this.#refusals.isDue(this.#connections.nowMs)) this.#options.onRefusing?.(reason);
   }
 
-  async #open({ stream, remoteAddress }: IncomingConnection): Promise<void> {
+  async #open(incoming: IncomingConnection, isInReserve: boolean): Promise<void> {
+    const { stream } = incoming;
+    const admitted = { incoming, isInReserve };
     try {
       const accepted = this.#tls === null
         ? { stream, isSecure: false, clientFailure: null, peerFailure: () => null }
-        : await this.#handshake(stream, this.#tls);
-      await this.#serve(accepted, remoteAddress);
+        : await this.#handshake(admitted, this.#tls);
+      await this.#serve(admitted, accepted);
     } catch {
       // The client has left, its handshake has failed, or a limit has ended it.
       end(stream);
+    } finally {
+      this.#reserve.onServed(incoming);
     }
   }
 
   /** Waits for the handshake, under the limits of a connection that owes its headers. */
-  async #handshake(stream: ByteStream, tls: TlsServer): Promise<Accepted> {
+  async #handshake(admitted: Admitted, tls: TlsServer): Promise<Accepted> {
+    const { incoming, isInReserve } = admitted;
     const { nowMs } = this.#connections;
-    const close = () => end(stream);
+    const close = () => end(incoming.stream);
     const waiting = {
       waitingSinceMs: nowMs,
       deadlineMs: nowMs + this.#options.limits.headersMsMax,
@@ -154,19 +200,20 @@ class PortListener implements NodeListener {
       close,
       terminate: close,
     };
-    this.#connections.add(waiting);
+    this.#connections.add(waiting, isInReserve);
+    this.#newcomers.set(waiting, admitted);
     try {
-      return await tls.accept(stream);
+      // A client of gRPC takes a node with which it has agreed on HTTP/2 for one that serves it.
+      return await tls.accept(incoming, { offersHttp2: !isInReserve });
     } finally {
       this.#connections.delete(waiting);
     }
   }
 
-  async #serve(
-    { stream, isSecure, commonName = null, clientFailure, peerFailure }: Accepted,
-    address: string,
-  ): Promise<void> {
+  async #serve(admitted: Admitted, accepted: Accepted): Promise<void> {
     const { host, limits, budget, handleGrpc: handleCall } = this.#options;
+    const address = admitted.incoming.remoteAddress;
+    const { stream, isSecure, commonName = null, clientFailure, peerFailure } = accepted;
     const source = { address, credential: "" };
     const identified = <Request extends Client>(request: Request): Request => {
       request.address = address;
@@ -176,10 +223,14 @@ class PortListener implements NodeListener {
       return request;
     };
     const handle: HttpHandler = (request) => {
-      if (clientFailure !== null && !PROBES.test(request.path)) {
-        return failureResponse(clientFailure);
+      this.#newcomers.delete(connection);
+      if (admitted.isInReserve) {
+        if (!mayUseReserve(request.path)) throw NO_ROOM;
+        connection.close();
       }
-      return this.#options.handle(identified(request));
+      return clientFailure === null || isOpenProbe(request.path)
+        ? this.#options.handle(identified(request))
+        : failureResponse(clientFailure);
     };
     const handleGrpc: GrpcHandler | undefined = handleCall &&
       ((call) =>
@@ -194,26 +245,29 @@ class PortListener implements NodeListener {
       limits,
       budget,
       onReceived,
+      turnOf: (arrival: Arrival) => this.#turnOf(arrival, source),
       clock: this.#connections,
     };
     const connection = new Http1Connection(stream, options);
-    this.#connections.add(connection);
+    this.#connections.add(connection, admitted.isInReserve);
+    this.#newcomers.set(connection, admitted);
     this.clients.add(source);
     let isHandedOver = false;
     try {
       const request = await connection.serve();
-      if (request?.protocol === "h2") {
+      const isPeer = request?.protocol === "websocket" && request.path === PEER_PATH;
+      if (request === null || (admitted.isInReserve && !isPeer)) return;
+      if (request.protocol === "h2") {
         const http2 = new Http2Connection(stream, options);
         this.#connections.add(http2);
         this.#connections.delete(connection);
         await http2.serve(connection.rest()).finally(() => this.#connections.delete(http2));
-      } else if (request !== null) {
-        const isPeer = request.path === PEER_PATH;
+      } else {
         const refusal = (isPeer ? peerFailure() : clientFailure) ??
           upgradeFailure(request, this.#options.origins);
         if (refusal !== null) return await connection.refuse(refusal);
         const upgrade = { request: identified(request), stream, received: connection.rest() };
-        if (isPeer) this.#acceptPeer(upgrade);
+        if (isPeer) this.#acceptPeer(upgrade, admitted);
         else this.#acceptClient(upgrade, options);
         isHandedOver = true;
       }
@@ -226,35 +280,53 @@ class PortListener implements NodeListener {
     }
   }
 
+  #turnOf({ headers, isUrgent }: Arrival, source: ClientConnection): Promise<number> | null {
+    const intake = isUrgent ? this.#urgentRequests : this.#requests;
+    if (intake.maybeTake()) return null;
+    // The token is not checked yet. A wrong one gets a turn to be refused in.
+    const owner = headers.get("authorization") ?? headers.get("token") ?? source.address;
+    return intake.acquire(owner, source);
+  }
+
   #acceptClient({ request, stream, received }: Upgrade, options: ConnectionOptions): void {
     const socket = new ConnectionSocket(stream, received);
     socket.limitMessages(options);
-    this.#keepUntilClosed(socket, socket);
+    this.#connections.add(socket);
+    this.#deleteWhenClosed(socket, socket);
     this.#webSockets.acceptClient(request, socket);
   }
 
   /** The mesh limits a peer, so with TLS it needs no stream besides that of `node:tls`. */
-  #acceptPeer({ request, stream, received }: Upgrade): void {
+  #acceptPeer({ request, stream, received }: Upgrade, { incoming, isInReserve }: Admitted): void {
     const socket = stream instanceof TlsStream
       ? stream.handOver(received)
       : new ConnectionSocket(stream, received);
-    this.#keepUntilClosed(socket, {
+    const connection = {
       waitingSinceMs: Infinity,
       deadlineMs: Infinity,
       heldBytes: 0,
       expire: () => {},
       close: () => {},
       terminate: () => void socket.destroy(),
-    });
+    };
+    this.#connections.add(connection, isInReserve);
+    this.#deleteWhenClosed(socket, connection);
+    if (isInReserve) socket.on("close", this.#reserve.keepAsPeer(incoming));
     this.#webSockets.acceptPeer(request, socket);
   }
 
-  #keepUntilClosed(socket: Duplex, connection: Connection): void {
-    this.#connections.add(connection);
+  #deleteWhenClosed(socket: Duplex, connection: Connection): void {
     socket.on("close", () => this.#connections.delete(connection));
     // Without a handler, an error would end the process.
     socket.on("error", () => {});
   }
+}
+
+/** A connection that the port has admitted. */
+interface Admitted {
+  readonly incoming: IncomingConnection;
+  /** Whether it is closed unless it proves to be a peer's or a probe. */
+  isInReserve: boolean;
 }
 
 /** A connection whose request for a WebSocket is accepted. */
@@ -265,46 +337,8 @@ interface Upgrade {
   readonly received: Uint8Array;
 }
 
-/** Descriptors that stay free. */
-const RESERVED_FILES = 32;
-/** Connections that one check admits. */
-const CONNECTIONS_PER_CHECK = 32;
-/** The time for which a limit counts once it is found: the program around the node may close files. */
-const RECHECK_MS = 10_000;
-
-/** Keeps connections from taking the file descriptors that log, snapshots and peers need. */
-class OpenFiles {
-  readonly #resources: Resources;
-  readonly #path: string;
-  #connectionsMax = 0;
-  #recheckAtMs = 0;
-
-  /** @param path A file or directory that the process may read. */
-  constructor(resources: Resources, path: string) {
-    this.#resources = resources;
-    this.#path = path;
-  }
-
-  /** Whether the reserve is free with so many connections open. */
-  allows(connections: number, nowMs: number): boolean {
-    if (connections > this.#connectionsMax && nowMs >= this.#recheckAtMs) {
-      const free = this.#resources.freeDescriptors(
-        this.#path,
-        RESERVED_FILES + CONNECTIONS_PER_CHECK,
-      );
-      // With a very low limit, clients get half of what there is.
-      this.#connectionsMax = Math.max(
-        connections + free - RESERVED_FILES,
-        (connections + free) / 2,
-      );
-      if (free < RESERVED_FILES + CONNECTIONS_PER_CHECK) this.#recheckAtMs = nowMs + RECHECK_MS;
-    }
-    return connections <= this.#connectionsMax;
-  }
-}
-
-/** Paths that need neither TLS nor a certificate: supervisors ask them, and they reveal nothing. */
-const PROBES = /^\/(?:livez|readyz)(?:\/[a-z_]+)?$/;
+/** Ends a connection of the reserve without a response, so that its client tries another node. */
+const NO_ROOM = new Error("The port has no room for another client");
 
 /** The pause after an error of `accept`, so that one that stays does not take the processor. */
 const ACCEPT_PAUSE_MS = 100;

@@ -6,9 +6,10 @@ import { peerChainOf, type Shown } from "@raftkv/transport/internal";
 import type { Credentials } from "../auth/credentials.ts";
 import { type CertifiedConnection, TrustedConnections } from "../auth/trusted_connections.ts";
 import type { Certificates } from "../config/credential_files.ts";
+import { Intake } from "../flow/mod.ts";
 import { serverOptionsOf } from "./tls_options.ts";
 import { HANDSHAKE_RECORD, TlsStream } from "./tls_stream.ts";
-import type { ByteStream, Host } from "../host/host.ts";
+import type { ByteStream, Host, IncomingConnection } from "../host/host.ts";
 
 /** A connection after its handshake, if it has one. */
 export interface Accepted {
@@ -28,31 +29,46 @@ export interface Accepted {
 export class TlsServer {
   readonly #credentials: Credentials;
   readonly #clients: TrustedConnections;
+  readonly #handshakes: Intake;
 
   constructor(credentials: Credentials, host: Host) {
     this.#clients = new TrustedConnections(credentials, host);
     this.#credentials = credentials;
+    this.#handshakes = new Intake(host, HANDSHAKES_IN_A_ROUND);
+  }
+
+  /** Ends the waits for a turn. The connections must have been closed. */
+  close(): void {
+    this.#handshakes.close();
   }
 
   /**
-   * Waits for the first bytes of a connection, and for its handshake if they begin one.
+   * Waits for the first bytes of a connection, and for its handshake if they begin one. Handshakes
+   * take turns by their address, since nothing else tells a peer from a client yet. A turn ends as the
+   * handshake begins, so a client that stalls holds up no other.
    *
    * @throws {Error} if the connection ends or the handshake fails
    */
-  async accept(raw: ByteStream): Promise<Accepted> {
+  async accept(
+    { stream: raw, remoteAddress }: IncomingConnection,
+    { offersHttp2 }: { readonly offersHttp2: boolean },
+  ): Promise<Accepted> {
     const { requiresTls, tlsMode } = this.#credentials;
-    const first = new Uint8Array(1);
-    if (await raw.read(first) === null) throw new Error("The client disconnected");
-    if (first[0] !== HANDSHAKE_RECORD) {
+    const first = await readByte(raw);
+    if (first !== HANDSHAKE_RECORD) {
       const failure = requiresTls ? new ApiError("tls_required") : null;
-      const stream = withFirstByte(raw, first[0]!);
+      const stream = withFirstByte(raw, first);
       return { stream, isSecure: false, clientFailure: failure, peerFailure: () => failure };
     }
+    await this.#handshakes.acquire(remoteAddress);
+    // A connection that has ended during its wait fails here, and costs no handshake.
+    const second = await readByte(raw);
     const stream = new TlsStream(raw);
     const certificates = this.#credentials.certificates!;
+    const options = serverOptionsOf(certificates);
     const secure = await stream.handshake(
-      serverOptionsOf(certificates),
-      first,
+      offersHttp2 ? options : { ...options, ALPNProtocols: ["http/1.1"] },
+      Uint8Array.of(first, second),
       (socket) => this.#alternativesTo(socket, certificates),
     );
     const connection: CertifiedConnection = { ...shownBy(secure), end: () => stream.abort() };
@@ -92,12 +108,21 @@ export class TlsServer {
   }
 }
 
+/** The handshakes that begin at once in a round. Each takes about a millisecond. */
+const HANDSHAKES_IN_A_ROUND = 8;
+
 /** A session that cannot be declined is resumed where clients need no certificate. */
 const RESUMED_ADVICE =
   "The TLS session was resumed: restart the client if it has a new certificate";
 
 function shownBy(socket: TLSSocket): Shown {
   return { chain: () => peerChainOf(socket), role: { kind: "client" } };
+}
+
+async function readByte(stream: ByteStream): Promise<number> {
+  const byte = new Uint8Array(1);
+  if (await stream.read(byte) === null) throw new Error("The client disconnected");
+  return byte[0]!;
 }
 
 /** Returns a stream that begins with a byte that was read from it already. */

@@ -6,8 +6,9 @@
 import { ApiError } from "@raftkv/core/api";
 import { freeBytes } from "@raftkv/core/internal";
 import { cancelBody, failureResponse, type HttpResponse } from "../message.ts";
-import { type Reservation, UNRESERVED_BYTES } from "../../flow/mod.ts";
+import { Pace, type Reservation, UNRESERVED_BYTES } from "../../flow/mod.ts";
 import { type Connection, type ConnectionOptions, end, writeAll } from "../connection.ts";
+import { isUrgent } from "../urgent_paths.ts";
 import { Http1Parser, type Http1Request } from "./parser.ts";
 import { ChunkFramer, LAST_CHUNK, ResponseWriter } from "./response.ts";
 import type { ByteStream } from "../../host/host.ts";
@@ -51,6 +52,7 @@ export class Http1Connection implements Connection {
    */
   async serve(): Promise<Http1Request | null> {
     const { limits, clock, budget } = this.#options;
+    const pace = new Pace(() => clock.nowMs);
     // All that a usual request waits for is awaited here, since each async function costs it time.
     for (let next: Http1Request | null = null;;) {
       for (let readBytes = 0; next === null;) {
@@ -81,12 +83,16 @@ export class Http1Connection implements Connection {
         await this.#write();
         return next;
       }
+      const turn = this.#turnOf(next);
+      if (turn !== null) next.waitedMs = await turn;
       if (!await this.#respond(next)) break;
       freeBytes(next.body);
       // V8 keeps the request in this suspended function for as long as the connection is idle.
       next.body = NO_BYTES;
       // Reads and writes that need not wait would keep the event loop from all other work.
-      if (++this.#requests % IN_A_ROW_MAX === 0) await this.#options.host.scheduler.pause("prompt");
+      if (++this.#requests % IN_A_ROW_MAX === 0 && pace.isQuick()) {
+        await this.#options.host.scheduler.pause("prompt");
+      }
       next = this.#parser.next();
       if (next !== null && !this.#writer.isFull) continue;
       for (const bytes of this.#writer.take()) {
@@ -152,6 +158,10 @@ export class Http1Connection implements Connection {
     this.deadlineMs = this.#begunMs +
       (arriving === "head" ? limits.headersMsMax : limits.requestMsMax);
     return true;
+  }
+
+  #turnOf({ path, headers }: Http1Request): Promise<number> | null {
+    return this.#options.turnOf?.({ headers, isUrgent: isUrgent(path) }) ?? null;
   }
 
   /** Handles a request, apart from `serve`, which would keep the response while the connection is idle. */

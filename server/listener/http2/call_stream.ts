@@ -24,6 +24,8 @@ export class CallStream extends Http2Stream implements GrpcStream {
   commonName: string | null = null;
   failure: GrpcError | null = null;
   onEnded: GrpcStream["onEnded"] = null;
+  /** The time since which it waits for a handler; null if one was free. */
+  queuedAtMs: number | null = null;
   readonly #headBytes: number;
   /** Holds the unread bytes from `#start` to `#end`. Those before them belong to the handler. */
   #bytes: Uint8Array = NO_BYTES;
@@ -73,6 +75,7 @@ export class CallStream extends Http2Stream implements GrpcStream {
   }
 
   respond(): Promise<void> {
+    if (this.queuedAtMs !== null) this.waitedMs += this.owner.host.clock.nowMs() - this.queuedAtMs;
     if (this.failure !== null) return refuseCall(this, this.failure);
     return this.owner.handleGrpc!(this).catch(() => this.reset(ERROR.internal));
   }

@@ -24,7 +24,8 @@ import {
   TIGHT_WINDOW_BYTES,
 } from "./stream.ts";
 import { isGrpc } from "../grpc.ts";
-import { Semaphore } from "../../flow/mod.ts";
+import { isOfLease, isUrgent } from "../urgent_paths.ts";
+import { Pace, Semaphore } from "../../flow/mod.ts";
 import type { ByteStream, Timer } from "../../host/host.ts";
 import { runSteps, type Steps } from "../../steps.ts";
 import { applySettings, settingsOf, WINDOW_BYTES_MAX } from "./settings.ts";
@@ -38,6 +39,15 @@ export class Http2Connection implements Connection {
   readonly #streams = new Map<number, Http2Stream>();
   /** The requests that wait for their handler. */
   readonly #waiting = new Set<Http2Stream>();
+  /** The probes and renewals that wait for their handler. */
+  readonly #urgent = new Set<Http2Stream>();
+  /** The grants and revocations of leases that have not begun. No renewal overtakes them. */
+  readonly #ofLeases = new Set<Http2Stream>();
+  /** The number of requests that wait for their turn. One whose client has reset its stream still counts. */
+  #awaitingTurn = 0;
+  #onAllAdmitted: () => void = () => {};
+  /** Whether the connection has had a probe or a renewal, so that its next one must be read at once. */
+  #hasUrgent = false;
   /** The number of handlers at work. One whose client has reset its stream still counts. */
   #handling = 0;
   #isDispatchDue = false;
@@ -77,7 +87,7 @@ export class Http2Connection implements Connection {
       admittedBodies: new Semaphore(ADMITTED_BYTES_MAX),
       streamWindowBytes: NARROW_WINDOW_BYTES,
       heldBytes: 0,
-      onRequest: (stream) => this.#waiting.add(stream),
+      onRequest: (stream) => this.#onRequest(stream),
       onClosed: (stream) => this.#onClosed(stream),
       terminate: () => this.terminate(),
     };
@@ -117,9 +127,11 @@ export class Http2Connection implements Connection {
     const reader = this.#reader = new FrameReader(received, 4 * headerBytesMax);
     this.#sendSettings(NARROW_WINDOW_BYTES);
     this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [this.#windowBytes]);
+    const pace = new Pace(() => this.#owner.clock.nowMs);
     try {
-      for (let workBytes = 0;;) {
+      for (let workBytes = 0, wasSmall = false;;) {
         if (this.#state !== "ended" && !this.#isBroken) this.#readFrames(reader);
+        if (wasSmall && this.#awaitingTurn > 0 && !this.#hasUrgent) await this.#letRequestsGather();
         // A client that does not read must not be able to ask for more.
         if (this.#output.sizeBytes > UNREAD_BYTES_MAX) await this.#output.flushed;
         const isEnded = this.#state === "ended" || this.#isBroken;
@@ -128,11 +140,12 @@ export class Http2Connection implements Connection {
         if (!isEnded) reader.received(sizeBytes);
         this.#heardMs = this.#owner.clock.nowMs;
         this.#isPinged = false;
+        wasSmall = sizeBytes < SMALL_READ_BYTES;
         // Reads that need not wait would keep the event loop from all other work.
         workBytes += Math.max(sizeBytes, TURN_BYTES / 32);
         if (workBytes < TURN_BYTES) continue;
         workBytes = 0;
-        await this.#owner.host.scheduler.pause("prompt");
+        if (pace.isQuick()) await this.#owner.host.scheduler.pause("prompt");
       }
     } finally {
       this.terminate();
@@ -166,6 +179,7 @@ export class Http2Connection implements Connection {
     this.#state = "ended";
     this.#linger?.cancel();
     this.#linger = null;
+    this.#onAllAdmitted();
     end(this.#socket);
     this.#closeStreams();
   }
@@ -173,6 +187,7 @@ export class Http2Connection implements Connection {
   /** Closes all streams. Thousands of them are closed in slices. */
   #closeStreams(): void {
     this.#waiting.clear();
+    this.#urgent.clear();
     void runSteps(closeAll(this.#streams.values()), this.#owner.host);
   }
 
@@ -190,6 +205,20 @@ export class Http2Connection implements Connection {
     this.#sendSettings(windowBytes);
     if (windowBytes > streamWindowBytes) return;
     for (const stream of this.#streams.values()) stream.onNarrowed();
+  }
+
+  /**
+   * Rests until no request waits for its turn, or for a moment. Further requests could only wait, too, and
+   * to read each by itself would take most of an overloaded node's time.
+   */
+  #letRequestsGather(): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.#owner.host.clock.setTimer(GATHER_MS_MAX, resolve);
+      this.#onAllAdmitted = () => {
+        timer.cancel();
+        resolve();
+      };
+    });
   }
 
   #readFrames(reader: FrameReader): void {
@@ -239,7 +268,8 @@ export class Http2Connection implements Connection {
       ? this.#last.head
       : requestHeadOf(fields, this.#owner.limits.headerBytesMax);
     this.#last = head !== null && head.sizeBytes <= USUAL_HEAD_BYTES_MAX ? { fields, head } : null;
-    if (head === null || this.#state !== "open" || this.#streams.size >= STREAMS_MAX) {
+    const isFull = Math.max(this.#streams.size, this.#awaitingTurn) >= STREAMS_MAX;
+    if (head === null || this.#state !== "open" || isFull) {
       const code = head === null ? ERROR.protocol : ERROR.refusedStream;
       return this.#output.control({ type: FRAME.reset, streamId: id }, [code]);
     }
@@ -299,17 +329,57 @@ export class Http2Connection implements Connection {
     return this.#streams.get(id);
   }
 
+  /** Lets a request wait for its turn on the node, and then for a handler of the connection. */
+  #onRequest(stream: Http2Stream): void {
+    const { path, headers } = stream;
+    const wantsPriority = isUrgent(path);
+    if (wantsPriority) this.#hasUrgent = true;
+    else if (isOfLease(path)) this.#ofLeases.add(stream);
+    const overtakes = wantsPriority && this.#ofLeases.size === 0;
+    const enqueue = () => {
+      // Only a call has a deadline that its client keeps. A request's time begins with its handler.
+      if (stream instanceof CallStream && this.#handling + this.#waiting.size >= HANDLERS_MAX) {
+        stream.queuedAtMs = this.#owner.host.clock.nowMs();
+      }
+      (overtakes ? this.#urgent : this.#waiting).add(stream);
+    };
+    const turn = this.#owner.turnOf?.({ headers, isUrgent: overtakes }) ?? null;
+    if (turn === null) return enqueue();
+    this.#awaitingTurn++;
+    void turn.then((waitedMs) => {
+      if (--this.#awaitingTurn === 0) this.#onAllAdmitted();
+      if (!this.#streams.has(stream.id) || this.#state === "ended" || this.#isBroken) return;
+      stream.waitedMs = waitedMs;
+      enqueue();
+      this.#dispatch();
+    });
+  }
+
   /** Starts the handlers of the waiting requests: at once, or in slices if they are a burst. */
   #dispatch(): void {
+    if (this.#urgent.size > 0) this.#startUrgent();
     if (this.#waiting.size > BURST_REQUESTS) this.#dispatchInSlices();
     else this.#startHandlers();
   }
 
+  /** Lets probes and renewals overtake. They have a few handlers of their own. */
+  #startUrgent(): void {
+    const handlersMax = Math.min(HANDLERS_MAX, this.#handling) + URGENT_HANDLERS_MAX;
+    for (const stream of this.#urgent) {
+      if (this.#handling >= handlersMax) return;
+      this.#urgent.delete(stream);
+      this.#start(stream);
+    }
+  }
+
   #dispatchInSlices(): void {
-    if (this.#waiting.size === 0 || this.#handling >= HANDLERS_MAX || this.#isDispatchDue) return;
+    const hasWork = (this.#waiting.size > 0 && this.#handling < HANDLERS_MAX) ||
+      (this.#urgent.size > 0 && this.#handling < HANDLERS_MAX + URGENT_HANDLERS_MAX);
+    if (!hasWork || this.#isDispatchDue) return;
     this.#isDispatchDue = true;
     this.#owner.host.scheduler.defer(() => {
       this.#isDispatchDue = false;
+      this.#startUrgent();
       this.#startHandlers();
       this.#dispatchInSlices();
     }, "prompt");
@@ -320,9 +390,14 @@ export class Http2Connection implements Connection {
     for (const stream of this.#waiting) {
       if (this.#handling >= handlersMax) return;
       this.#waiting.delete(stream);
-      this.#handling++;
-      stream.respond().then(this.#onResponded);
+      this.#start(stream);
     }
+  }
+
+  #start(stream: Http2Stream): void {
+    this.#ofLeases.delete(stream);
+    this.#handling++;
+    stream.respond().then(this.#onResponded);
   }
 
   readonly #onResponded = (): void => {
@@ -338,6 +413,8 @@ export class Http2Connection implements Connection {
   #onClosed(stream: Http2Stream): void {
     this.#streams.delete(stream.id);
     this.#waiting.delete(stream);
+    this.#urgent.delete(stream);
+    this.#ofLeases.delete(stream);
     if (this.#streams.size > 0) return;
     this.waitingSinceMs = this.#owner.clock.nowMs;
     if (this.#state === "closing") void this.#end();
@@ -378,6 +455,7 @@ const WINDOW_BYTES_MIN = 131_072;
 const ADMITTED_BYTES_MAX = 6_291_456;
 /** Most requests that are handled, or whose response is unsent, at a time. Further ones wait. */
 const HANDLERS_MAX = 128;
+const URGENT_HANDLERS_MAX = 32;
 /** Most handlers that start together. */
 const BURST_REQUESTS = 64;
 const LARGE_RESPONSES_MAX = 4;
@@ -386,5 +464,7 @@ const RESERVED_BYTES = 1_048_576;
 const UNREAD_BYTES_MAX = 524_288;
 /** Most bytes of one connection in one turn of the event loop. */
 const TURN_BYTES = 32_768;
+const SMALL_READ_BYTES = 2_048;
+const GATHER_MS_MAX = 500;
 const LINGER_MS = 500;
 const DISCARDED = new Uint8Array(PAYLOAD_BYTES_MAX);

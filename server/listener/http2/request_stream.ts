@@ -170,6 +170,14 @@ export class RequestStream extends Http2Stream {
     this.#admittedBytes = bytesMax;
   }
 
+  get headers(): ReadonlyMap<string, string> {
+    return this.#head.headers;
+  }
+
+  get path(): string {
+    return this.#head.headers.get(":path") ?? "";
+  }
+
   #arrive(failure: ApiError | null): void {
     this.#failure = failure;
     this.receiveByMs = Infinity;
@@ -185,6 +193,7 @@ export class RequestStream extends Http2Stream {
       query: asciiQueryOf(query),
       headers,
       connection: this.connection,
+      waitedMs: this.waitedMs,
       method: method === "HEAD" ? "GET" : method,
       body: this.#failure === null && this.#body !== null ? this.#body.finish() : NO_BYTES,
       failure: this.#failure ?? targetFailure(path),

@@ -60,11 +60,17 @@ export abstract class Http2Stream {
   #wake: () => void = IGNORE;
   /** The client's additions to the stream's window, less the bytes sent. */
   creditBytes = 0;
+  /** The time for which the request has waited for its turn. */
+  waitedMs = 0;
 
   constructor(owner: StreamOwner, id: number) {
     this.id = id;
     this.owner = owner;
   }
+
+  /** The path of the request, perhaps with its query. */
+  abstract readonly path: string;
+  abstract readonly headers: ReadonlyMap<string, string>;
 
   /** Takes a part of the request. */
   abstract onData(frame: Frame): void;

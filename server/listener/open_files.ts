@@ -1,0 +1,50 @@
+// The share of the connections in the file descriptors of the process.
+
+import type { Resources } from "../host/host.ts";
+import { RESERVE_CONNECTIONS } from "./port_reserve.ts";
+
+/** Descriptors that stay free. */
+const FREE_FILES = 32;
+/** Connections that one check admits. */
+const CONNECTIONS_PER_CHECK = 32;
+/** The time for which a limit counts once it is found: the program around the node may close files. */
+const RECHECK_MS = 10_000;
+
+/** Keeps connections from taking the file descriptors that log, snapshots and peers need. */
+export class OpenFiles {
+  readonly #resources: Resources;
+  readonly #path: string;
+  #connectionsMax = 0;
+  #reserveMax = 0;
+  #recheckAtMs = 0;
+
+  /** @param path A file or directory that the process may read. */
+  constructor(resources: Resources, path: string) {
+    this.#resources = resources;
+    this.#path = path;
+  }
+
+  /** The connections that the port's reserve may have beyond those that are allowed. */
+  get reserveMax(): number {
+    return this.#reserveMax;
+  }
+
+  /**
+   * Whether enough descriptors are free with so many connections open.
+   *
+   * @param options `inReserve` is the number of further connections in the port's reserve.
+   */
+  allows(connections: number, { inReserve, nowMs }: { inReserve: number; nowMs: number }): boolean {
+    if (connections > this.#connectionsMax && nowMs >= this.#recheckAtMs) {
+      const wanted = FREE_FILES + RESERVE_CONNECTIONS + CONNECTIONS_PER_CHECK;
+      const free = this.#resources.freeDescriptors(this.#path, wanted);
+      const all = connections + inReserve + free;
+      // With a very low limit, connections get half of what there is.
+      const share = Math.max(all - FREE_FILES, all / 2);
+      this.#reserveMax = Math.min(RESERVE_CONNECTIONS, Math.floor(share / 2));
+      this.#connectionsMax = share - this.#reserveMax;
+      if (free < wanted) this.#recheckAtMs = nowMs + RECHECK_MS;
+    }
+    return connections <= this.#connectionsMax;
+  }
+}

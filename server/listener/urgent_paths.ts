@@ -1,0 +1,26 @@
+// The requests that must not wait behind others: a late one costs a lease, or gets the node restarted.
+// The listener tells them by their path, before any handler has seen them.
+
+/** Whether a path needs neither TLS nor a certificate: supervisors ask it, and it reveals nothing. */
+export function isOpenProbe(path: string): boolean {
+  return /^\/(?:livez|readyz)(?:\/[a-z_]+)?$/.test(path);
+}
+
+/** Whether a full port serves a path: it is a probe's, or the one that a joining node asks. */
+export function mayUseReserve(path: string): boolean {
+  return isOpenProbe(path) || path === "/health" || path === "/cluster/members";
+}
+
+/** Whether a path is that of a probe or of the renewal of a lease. It may have its query. */
+export function isUrgent(path: string): boolean {
+  return PROBE.test(path) || RENEWAL.test(path);
+}
+
+/** Whether a path that is not urgent concerns a lease, so that a later renewal may depend on it. */
+export function isOfLease(path: string): boolean {
+  return /^\/(?:v1\/leases|v3[a-z]*(?:\/kv)?\/lease\/|etcdserverpb\.Lease\/)/.test(path);
+}
+
+const PROBE = /^\/(?:livez|readyz|health|grpc\.health\.)/;
+const RENEWAL =
+  /^\/(?:v1\/leases\/\d+\/keepalive|v3[a-z]*\/lease\/keepalive|etcdserverpb\.Lease\/LeaseKeepAlive)/;

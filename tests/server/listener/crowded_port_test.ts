@@ -1,0 +1,357 @@
+// What gets through a port that is full, or that has more requests than it can begin.
+
+import { assertEquals, assertGreaterOrEqual, assertLessOrEqual } from "@std/assert";
+import { connect } from "node:http2";
+import { text } from "node:stream/consumers";
+import { PEER_PATH } from "@raftkv/transport";
+import { Credentials } from "../../../server/auth/credentials.ts";
+import { REQUESTS_IN_A_ROUND } from "../../../server/flow/mod.ts";
+import type { IncomingConnection, Resources } from "../../../server/host/host.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
+import { WEBSOCKET_PATH } from "../../../server/listener/client_socket.ts";
+import { listen } from "../../../server/listener/listener.ts";
+import { OpenFiles } from "../../../server/listener/open_files.ts";
+import { LISTENER_LIMITS, type ListenerOptions } from "../../../server/listener/options.ts";
+import { PortReserve, RESERVE_CONNECTIONS } from "../../../server/listener/port_reserve.ts";
+import { TlsServer } from "../../../server/listener/tls_server.ts";
+import { HANDSHAKE_RECORD } from "../../../server/listener/tls_stream.ts";
+import { Scheduler } from "../../../server/scheduler.ts";
+import { loadSignatures } from "../../../transport/tls/signature.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
+import {
+  head,
+  ok,
+  rawConnect,
+  rawExchange,
+  readAnswer,
+  writeAll,
+} from "../../support/harness/raw_http.ts";
+import { until } from "../../support/harness/until.ts";
+import { ManualClock } from "../../support/host.ts";
+import {
+  CANCEL,
+  END_HEADERS,
+  END_STREAM,
+  fieldsOf,
+  frame,
+  HEADERS,
+  PREFACE,
+  RST_STREAM,
+} from "./raw_http2.ts";
+
+const bytesOf = (text: string) => new TextEncoder().encode(text);
+
+/** Opens a port whose requests for `/slow` last until it is closed. */
+function serve(options: Partial<ListenerOptions> = {}) {
+  const release = Promise.withResolvers<void>();
+  const seen = { paths: [] as string[], peers: 0, messages: 0 };
+  const listener = listen({
+    host: systemHost,
+    address: { host: "127.0.0.1", port: 0 },
+    limits: LISTENER_LIMITS,
+    handle: async ({ path }) => {
+      seen.paths.push(path);
+      if (path === "/slow") await release.promise;
+      return ok(path);
+    },
+    onClientSocket: (socket) => socket.listen({ onOpen() {}, onMessage() {}, onClose() {} }),
+    onPeerSocket: (socket) => {
+      seen.peers++;
+      socket.listen({ onOpen() {}, onMessage: () => seen.messages++, onClose: () => seen.peers-- });
+    },
+    ...options,
+  });
+  const clients = new DisposableStack();
+  return {
+    listener,
+    seen,
+    clients,
+    release: release.resolve,
+    async [Symbol.asyncDispose]() {
+      release.resolve();
+      clients.dispose();
+      await listener.close();
+    },
+  };
+}
+
+/** Opens a port whose only connection serves a request. */
+async function serveFull(options: Partial<ListenerOptions> = {}) {
+  const port = serve({ ...options, limits: { ...LISTENER_LIMITS, connectionsMax: 1 } });
+  const busy = port.clients.use(await rawConnect(port.listener.port));
+  await writeAll(busy, bytesOf("GET /slow HTTP/1.1\r\nHost: x\r\n\r\n"));
+  await until("the request to arrive", () => port.seen.paths.length === 1);
+  return port;
+}
+
+async function withCertificates() {
+  await loadSignatures();
+  const site = new InProcessCluster();
+  const file = (name: string) => ({ path: site.path(name), source: name });
+  const credentials = new Credentials({
+    secret: null,
+    tls: { cert: file("n1.crt"), key: file("n1.key"), ca: file("ca.crt"), mode: "optional" },
+  }, { clock: systemHost.clock });
+  const caCerts = [Deno.readTextFileSync(site.path("ca.crt"))];
+  return {
+    credentials,
+    /** Returns the protocol on which a client that prefers HTTP/2 agrees with a port. */
+    async shakeHands(port: number): Promise<string | null> {
+      const alpnProtocols = ["h2", "http/1.1"];
+      using tls = await Deno.connectTls({ hostname: "127.0.0.1", port, caCerts, alpnProtocols });
+      return (await tls.handshake()).alpnProtocol;
+    },
+    async [Symbol.asyncDispose]() {
+      credentials[Symbol.dispose]();
+      await site[Symbol.asyncDispose]();
+    },
+  };
+}
+
+/** Returns a host whose rounds never end, and whose scheduler runs a slice when the test says so. */
+function hostAtRest() {
+  const slices: (() => void)[] = [];
+  const defer = (slice: () => void) => void slices.push(slice);
+  const scheduler = Object.assign(new Scheduler(NO_LOOP), { defer });
+  return {
+    host: { ...systemHost, clock: new ManualClock(), scheduler },
+    /** Returns whether there was one. */
+    runSlice(): boolean {
+      const slice = slices.shift();
+      slice?.();
+      return slice !== undefined;
+    },
+  };
+}
+
+const NO_LOOP = { nowMs: () => 0, afterMicrotasks() {}, afterTurn() {}, afterPoll() {} };
+
+/** Returns what a port sends after some bytes, until it closes the connection. */
+async function allAfter(port: number, bytes: Uint8Array): Promise<string> {
+  const client = await rawConnect(port);
+  await writeAll(client, bytes);
+  return await new Response(client.readable).text();
+}
+
+Deno.test("a full port answers a probe or a joining node, and closes its connection", async () => {
+  await using port = await serveFull();
+  for (const path of ["/livez", "/readyz", "/health", "/cluster/members"]) {
+    const request = bytesOf(`GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`);
+    const response = await allAfter(port.listener.port, request);
+    assertEquals([response.slice(9, 12), response.slice(-path.length)], ["200", path]);
+  }
+});
+
+Deno.test("a full port closes the connection of a client without a response", async () => {
+  await using port = await serveFull();
+  const upgrade = `GET ${WEBSOCKET_PATH} HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\n` +
+    `Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${"A".repeat(22)}==`;
+  const requests = ["GET /v1/kv/a HTTP/1.1\r\nHost: x\r\n\r\n", `${upgrade}\r\n\r\n`].map(bytesOf);
+  for (const request of [...requests, Uint8Array.from(PREFACE)]) {
+    assertEquals(await allAfter(port.listener.port, request), "");
+  }
+  assertEquals(port.seen.paths, ["/slow"]);
+});
+
+Deno.test("a connection that is displaced before its first request may still prove a probe", async () => {
+  await using port = serve({ limits: { ...LISTENER_LIMITS, connectionsMax: 1 } });
+  const probe = port.clients.use(await rawConnect(port.listener.port));
+  assertEquals((await rawExchange(port.listener.port, head("GET /"))).status, 200);
+  await writeAll(probe, bytesOf(head("GET /livez")));
+  assertEquals((await readAnswer(probe)).status, 200);
+});
+
+Deno.test("a full port keeps a peer, and ends those that stay silent", async () => {
+  const clock = new ManualClock();
+  await using port = await serveFull({ host: { ...systemHost, clock } });
+  const peer = new WebSocket(`ws://127.0.0.1:${port.listener.port}${PEER_PATH}`);
+  await new Promise((resolve) => peer.onopen = resolve);
+  for (let count = 0; count < 2 * RESERVE_CONNECTIONS; count++) {
+    port.clients.use(await rawConnect(port.listener.port));
+  }
+  assertEquals((await rawExchange(port.listener.port, head("GET /livez"))).status, 200);
+  assertLessOrEqual(port.listener.connections, 1 + RESERVE_CONNECTIONS);
+  clock.advance(5_000);
+  await until("the silent ones to end", () => port.listener.connections === 2);
+  peer.send(Uint8Array.of(1));
+  await until("the peer's message", () => port.seen.messages === 1);
+  peer.close();
+  await new Promise((resolve) => peer.onclose = resolve);
+});
+
+Deno.test("a full port agrees on no HTTP/2, so that a client of gRPC tries another node", async () => {
+  await using tls = await withCertificates();
+  await using free = serve({ credentials: tls.credentials });
+  await using full = await serveFull({ credentials: tls.credentials });
+  assertEquals(await tls.shakeHands(free.listener.port), "h2");
+  assertEquals(await tls.shakeHands(full.listener.port), "http/1.1");
+});
+
+/** A connection that sends the first byte of a handshake, and then nothing. */
+function stalling(remoteAddress: string, events: string[]): IncomingConnection {
+  const ended = Promise.withResolvers<null>();
+  let isFirst = true;
+  const read = (space: Uint8Array) => {
+    if (!isFirst) events.push(`${remoteAddress} begins`);
+    space[0] = HANDSHAKE_RECORD;
+    const result = isFirst ? Promise.resolve(1) : ended.promise;
+    isFirst = false;
+    return result;
+  };
+  const close = () => {
+    events.push(`${remoteAddress} ends`);
+    ended.resolve(null);
+  };
+  const write = (bytes: Uint8Array) => Promise.resolve(bytes.length);
+  return { remoteAddress, stream: { read, write, close, closeWrite: () => Promise.resolve() } };
+}
+
+Deno.test("the clients of one host displace each other in the reserve, and no other host", () => {
+  const reserve = new PortReserve(new ManualClock());
+  const events: string[] = [];
+  for (const address of ["peer", "a", "a", "a", "a"]) {
+    reserve.maybeAdmit(stalling(address, events), 3);
+  }
+  assertEquals([events, reserve.size], [["a ends", "a ends"], 3]);
+});
+
+Deno.test("the reserve stays within the limit of open files", () => {
+  for (const limit of [40, 70, 256, 1_024]) {
+    let open = 0;
+    const freeDescriptors = (_: string, countMax: number) => Math.min(countMax, limit - open);
+    const files = new OpenFiles({ freeDescriptors } as Resources, ".");
+    // The descriptor of a connection is open before the port decides about it.
+    while (files.allows(++open, { inReserve: 0, nowMs: 0 }));
+    assertGreaterOrEqual(files.reserveMax, 8);
+    assertGreaterOrEqual(limit - (open - 1) - files.reserveMax, Math.min(32, limit / 2));
+  }
+});
+
+Deno.test("handshakes begin a few in each round, and their addresses take turns", async () => {
+  await using tls = await withCertificates();
+  const { host, runSlice } = hostAtRest();
+  const server = new TlsServer(tls.credentials, host);
+  const events: string[] = [];
+  const connections = [...Array(100).fill("crowd"), "peer"].map((each) => stalling(each, events));
+  const accepted = connections.map((each) => server.accept(each, { offersHttp2: true }));
+  await until("the first round", () => events.length > 0);
+  assertEquals(events.splice(0), Array(8).fill("crowd begins"));
+  runSlice();
+  await until("the second round", () => events.length > 0);
+  assertEquals(events.splice(0), ["crowd begins", "peer begins"]);
+  for (const { stream } of connections) stream.close();
+  while (runSlice());
+  await Promise.allSettled(accepted);
+});
+
+Deno.test("clients that stall in their handshake hold up no other", async () => {
+  await using tls = await withCertificates();
+  const limits = { ...LISTENER_LIMITS, headersMsMax: 3_600_000 };
+  await using port = serve({ credentials: tls.credentials, limits });
+  for (let count = 0; count < 100; count++) {
+    const client = port.clients.use(await rawConnect(port.listener.port));
+    await writeAll(client, Uint8Array.of(HANDSHAKE_RECORD, 3, 1));
+  }
+  assertEquals(await tls.shakeHands(port.listener.port), "h2");
+});
+
+const URGENT_PATHS = [
+  "/livez",
+  "/readyz",
+  "/health",
+  "/v1/leases/7/keepalive",
+  "/v3/lease/keepalive",
+  "/etcdserverpb.Lease/LeaseKeepAlive",
+];
+
+Deno.test("probes and renewals overtake the requests that wait on their HTTP/2 connection", async () => {
+  await using port = serve();
+  const session = connect(`http://127.0.0.1:${port.listener.port}`);
+  const get = (path: string) => text(session.request({ ":path": path }).end());
+  const slow = Array.from({ length: 200 }, () => get("/slow"));
+  await until("all handlers to be taken", () => port.seen.paths.length === 128);
+  const urgent = URGENT_PATHS.flatMap((path) => Array<string>(20).fill(path));
+  assertEquals(await Promise.all(urgent.map(get)), urgent);
+  assertEquals(port.seen.paths.length, 128 + urgent.length);
+  port.release();
+  await Promise.all(slow);
+  await new Promise<void>((resolve) => session.close(resolve));
+});
+
+Deno.test("a renewal does not overtake a grant on its HTTP/2 connection", async () => {
+  await using port = serve();
+  const client = port.clients.use(await rawConnect(port.listener.port));
+  const paths = ["/v1/leases", "/v1/leases/7/keepalive"];
+  const frames = paths.flatMap((path, at) =>
+    frame(HEADERS, END_STREAM | END_HEADERS, 2 * at + 1, fieldsOf("POST", path))
+  );
+  await writeAll(client, Uint8Array.from([...PREFACE, ...frames]));
+  await until("both requests", () => port.seen.paths.length === 2);
+  assertEquals(port.seen.paths, paths);
+});
+
+/** Opens a port that has begun as many requests as it does at once. */
+async function serveBusy(options: Partial<ListenerOptions> = {}) {
+  const { host, runSlice } = hostAtRest();
+  const port = serve({ host, ...options });
+  const get = async (path: string) =>
+    (await rawExchange(port.listener.port, head(`GET ${path}`))).status;
+  for (let count = 0; count < REQUESTS_IN_A_ROUND; count++) await get("/");
+  port.seen.paths.length = 0;
+  return { ...port, get, clock: host.clock, runSlice };
+}
+
+Deno.test("requests beyond those of a round wait for a slice, and probes and renewals do not", async () => {
+  await using port = await serveBusy();
+  const late = port.clients.use(await rawConnect(port.listener.port));
+  await writeAll(late, bytesOf("GET /late HTTP/1.1\r\nHost: x\r\n\r\n"));
+  for (const path of URGENT_PATHS) assertEquals(await port.get(path), 200);
+  assertEquals(port.seen.paths, URGENT_PATHS);
+  await until("the request to wait", port.runSlice);
+  await until("its turn", () => port.seen.paths.includes("/late"));
+});
+
+Deno.test("a handler learns how long its request has waited, and a cancelled one never begins", async () => {
+  const waits: unknown[] = [];
+  await using port = await serveBusy({
+    handle: ({ path, waitedMs }) => {
+      if (path !== "/") waits.push([path, waitedMs]);
+      return ok("");
+    },
+  });
+  const client = port.clients.use(await rawConnect(port.listener.port));
+  const get = (stream: number, path: string) =>
+    frame(HEADERS, END_STREAM | END_HEADERS, stream, fieldsOf("GET", path));
+  const reset = frame(RST_STREAM, 0, 1, [0, 0, 0, CANCEL]);
+  const frames = [PREFACE, get(1, "/cancelled"), get(3, "/late"), reset, get(5, "/livez")];
+  await writeAll(client, Uint8Array.from(frames.flat()));
+  await until("the probe", () => waits.length === 1);
+  port.clock.advance(300);
+  port.runSlice();
+  await until("the turn", () => waits.length === 2);
+  assertEquals(waits, [["/livez", 0], ["/late", 300]]);
+});
+
+Deno.test("a connection with waiting requests is read less often, unless it has had a renewal", async () => {
+  await using port = await serveBusy();
+  const send = async (client: Deno.TcpConn, stream: number, path: string) => {
+    const request = frame(HEADERS, END_STREAM | END_HEADERS, stream, fieldsOf("GET", path));
+    await writeAll(client, Uint8Array.from(request));
+    // By its response, the port could have read the frame.
+    await port.get("/health");
+  };
+  const renewals = () => port.seen.paths.filter((path) => path.endsWith("keepalive")).length;
+  const client = port.clients.use(await rawConnect(port.listener.port));
+  await writeAll(client, Uint8Array.from(PREFACE));
+  await client.read(new Uint8Array(1_024));
+  const timers = port.clock.timerCount;
+  await send(client, 1, "/");
+  await until("the rest", () => port.clock.timerCount > timers);
+  await send(client, 3, "/v1/leases/7/keepalive");
+  assertEquals(renewals(), 0);
+  port.clock.advance(500);
+  await until("the first renewal", () => renewals() === 1);
+  await send(client, 5, "/");
+  await send(client, 7, "/v1/leases/7/keepalive");
+  await until("the second renewal", () => renewals() === 2);
+});
