@@ -51,6 +51,7 @@ export const RULES = {
   slowMajority: "I87 a slow majority serves",
   steadyTerms: "I88 slowness causes no lasting elections",
   hungDisk: "I89 a node whose disk hangs sends its clients away, and is named",
+  flood: "I90 one program's flood of writes costs no other a lease",
 } as const;
 
 /** One of {@linkcode RULES}. */
@@ -155,6 +156,7 @@ export const LIVENESS_MARKS = [
   "a member heals",
   "a lock changes hands",
   "a client's write succeeds after its share of the time",
+  "a flood of writes costs no lease",
 ] as const;
 
 /** A situation of any of these lists. */

@@ -12,6 +12,7 @@ import { KV, KV_EXCUSED } from "./families/kv.ts";
 import { LIMITS } from "./families/limits.ts";
 import { LOCAL_STATE } from "./families/local_state.ts";
 import { MEMBERSHIP, MEMBERSHIP_EXCUSED } from "./families/membership.ts";
+import { OVERLOAD } from "./families/overload.ts";
 import { PATIENCE } from "./families/patience.ts";
 import { PROPOSAL_BUGS } from "./families/proposals.ts";
 import { NODES } from "./families/nodes.ts";
@@ -57,6 +58,7 @@ export const FAMILIES: Families = {
   slow_links: { title: "Slow links", mutants: SLOW_LINKS, excused: [] },
   slowness: { title: "Slowness that lasts", mutants: SLOWNESS, excused: [] },
   patience: { title: "Clients of slow nodes", mutants: PATIENCE, excused: [] },
+  overload: { title: "Overload", mutants: OVERLOAD, excused: [] },
   kv: { title: "The store", mutants: KV, excused: KV_EXCUSED },
   limits: { title: "Sizes and quotas", mutants: LIMITS, excused: [] },
   access: { title: "Tokens, roles and the audit", mutants: ACCESS, excused: [] },

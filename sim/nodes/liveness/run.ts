@@ -22,6 +22,7 @@ import type { Machine } from "../site/machine.ts";
 import { VirtualCluster } from "../site/virtual_cluster.ts";
 import { reportOf, type RunOptions, Storm } from "../storm.ts";
 import { World } from "../world/world.ts";
+import { checkFlood } from "./flood.ts";
 import { Programs } from "./programs.ts";
 import { sendRequests } from "./requests.ts";
 import { HAPPENINGS, Slowness } from "./slowness.ts";
@@ -74,6 +75,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
     succeeded = await liveSlowly(storm.operator, { load, programs });
     await storm.calmDown(load);
     load.end();
+    if (plan.faults.includes("overload")) await checkFlood(storm.operator);
     await checkAgreement(site);
     await storm.finish("judgement", (job) => load.judge(job));
     await storm.finish("audit", (job) => programs.judge(job));

@@ -20,6 +20,11 @@ export const HAPPENINGS: readonly Happening[] = [
   { name: "bad-disk", what: "syncs outside the core take up to 20 s", share: 0.3 },
   { name: "bad-link", what: "round trips outside the core take up to 4 s", share: 0.2 },
   { name: "dead-node", what: "a node outside the core is killed, or loses power", share: 0.35 },
+  {
+    name: "overload",
+    what: "in the end, one program floods the nodes with writes",
+    share: 0.04,
+  },
 ];
 
 const FATES = ["hung-disk", "bad-disk", "bad-link", "dead-node"] as const;

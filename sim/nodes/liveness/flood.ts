@@ -1,0 +1,89 @@
+// One program offers slow nodes far more writes than they can apply, while others hold leases.
+//
+// - I90: The others keep their leases, and the leader its term. Without an order of work, their renewals
+//   would wait behind the flood until the leases expire.
+// - The outcomes of the flood are true: its key counts the writes that took effect.
+
+import { connect } from "@raftkv/client";
+import { EtcdClient } from "../clients/etcd_client.ts";
+import { connectOptionsOf } from "../clients/native_client.ts";
+import { Failure } from "../clients/store_client.ts";
+import { type Operator, orFailure } from "../operator/operator.ts";
+import { Process } from "../world/process.ts";
+import { REQUEST_MS, WRITTEN } from "./requests.ts";
+
+/** The work between two readings of a node's clock. A request then takes about 2 ms, some 25 times the usual. */
+const WORK_MS = 0.25;
+/** About twice what three nodes can serve. */
+const WRITES_PER_SECOND = 1_700;
+const FLOOD_MS = 8_000;
+const CONNECTIONS_PER_NODE = 10;
+const FLOOD_ADDRESS = "10.3.0.2";
+const HOLDERS = 6;
+const TTL_SECONDS = 8;
+const KEY = `${WRITTEN}flood`;
+
+/** The numbers of the flood's writes, by what their sender was told. */
+export interface FloodOutcomes {
+  applied: number;
+  not_applied: number;
+  unknown: number;
+}
+
+/** Floods a sound cluster, and checks the promises. */
+export async function checkFlood(operator: Operator): Promise<FloodOutcomes> {
+  const { site, site: { world, store, plan } } = operator;
+  const members = [...site.members];
+  const urls = members.map(({ url }) => url);
+  await using holders = new AsyncDisposableStack();
+  const leases = await Promise.all(Array.from({ length: HOLDERS }, (_, at) => {
+    const options = operator.programFor([urls[at % urls.length]!], 2 * REQUEST_MS);
+    const kv = connect(connectOptionsOf(options, at < HOLDERS / 2 ? "HTTP" : "WebSocket"));
+    return holders.use(kv).lease({ ttl: TTL_SECONDS });
+  }));
+  const { term } = store;
+  for (const machine of members) machine.slowDown(WORK_MS / plan.workMs);
+  const outcomes = await flood(operator, urls);
+  for (const machine of members) machine.slowDown(1);
+  const lost = leases.filter(({ signal }) => signal.aborted).length;
+  if (lost > 0 || store.term !== term) {
+    world.fail("flood", `${lost} leases were lost, and ${store.term - term} terms have passed`);
+  }
+  await checkOutcomes(operator, outcomes);
+  if (outcomes.not_applied + outcomes.unknown > 0) world.hit("a flood of writes costs no lease");
+  return outcomes;
+}
+
+async function flood(operator: Operator, urls: readonly string[]): Promise<FloodOutcomes> {
+  const { world } = operator.site;
+  const dice = world.diceFor("flood");
+  const process = new Process(world, FLOOD_ADDRESS);
+  const clients = urls.flatMap((url) =>
+    Array.from(
+      { length: CONNECTIONS_PER_NODE },
+      () => new EtcdClient({ ...operator.programFor([url], REQUEST_MS), process }),
+    )
+  );
+  const outcomes = { applied: 0, not_applied: 0, unknown: 0 };
+  const writes: Promise<unknown>[] = [];
+  for (const endMs = world.nowMs + FLOOD_MS; world.nowMs < endMs;) {
+    const write = orFailure(dice.pick(clients)!.put(KEY, 1));
+    writes.push(write.then((end) => outcomes[end instanceof Failure ? end.outcome : "applied"]++));
+    await world.sleep(dice.waitMs(1_000 / WRITES_PER_SECOND));
+  }
+  await Promise.all(writes);
+  process.kill({ isPowerCut: false });
+  return outcomes;
+}
+
+async function checkOutcomes(
+  operator: Operator,
+  { applied, unknown }: FloodOutcomes,
+): Promise<void> {
+  const { world, leader } = operator.site;
+  const times = (await operator.curl(leader!, 60_000).get(KEY))?.version ?? 0;
+  const told =
+    `${applied} writes of the flood succeeded, ${unknown} are unknown, and ${times} took effect`;
+  if (times < applied) world.fail("acknowledged", told);
+  if (times > applied + unknown) world.fail("phantom", told);
+}

@@ -1,0 +1,31 @@
+// Real nodes under more writes than they can apply, and under bursts that they can.
+
+import { assertEquals, assertGreater } from "@std/assert";
+import { LIMITS } from "@raftkv/core";
+import { EtcdClient } from "../../../sim/nodes/clients/etcd_client.ts";
+import { checkFlood } from "../../../sim/nodes/liveness/flood.ts";
+import { slow } from "../../support/needs.ts";
+import { withThreeNodes } from "./three_nodes.ts";
+
+const USUAL_SIZES = { segmentBytes: LIMITS.segmentBytesMax, snapshotLogBytes: 2 ** 24 };
+
+slow.test("a flood of writes costs no lease and no term, and is served in part", () =>
+  withThreeNodes(async (_, { operator }) => {
+    const outcomes = await checkFlood(operator);
+    assertGreater(outcomes.applied, 0);
+  }, USUAL_SIZES));
+
+slow.test("a burst of 8,000 writes at a follower succeeds on disks whose syncs take 400 ms", () =>
+  withThreeNodes(async ({ members, leader }, { operator }) => {
+    const { url } = [...members].find((machine) => machine !== leader)!;
+    const clients = Array.from(
+      { length: 80 },
+      () => new EtcdClient(operator.programFor([url], 5_000)),
+    );
+    for (const { drive } of members) drive.syncMs = 400;
+    const writes = Array.from(
+      { length: 8_000 },
+      (_, at) => clients[at % 80]!.put("liveness/k", at),
+    );
+    assertEquals(new Set(await Promise.all(writes)).size, 8_000);
+  }, { ...USUAL_SIZES, workMs: 0.005 }));

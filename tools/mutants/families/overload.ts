@@ -1,0 +1,151 @@
+// Bugs that let one program's overload cost others their leases, or that lock out peers and probes.
+
+import { livenessSeeds, type Mutant } from "../mutant.ts";
+
+const ORDER = "server/flow/order_of_work_test.ts";
+const PORT = "server/listener/crowded_port_test.ts";
+
+/** All of them. */
+export const OVERLOAD: readonly Mutant[] = [
+  {
+    row: "own 420",
+    bug: "small writes are proposed without a bound",
+    file: "server/flow/write_queue.ts",
+    anchor: "this.#small.isEmpty && this.#small.hasRoom &&",
+    replacement: "",
+    killer: { harness: "test", file: ORDER, name: "writes beyond the limit wait" },
+  },
+  {
+    row: "own 421",
+    bug: "renewals wait in line with all writes",
+    file: "server/service/requests/proposer.ts",
+    anchor: "if (!renewals.mayOvertake(command.lease)) return",
+    replacement: "if (command.lease > 0) return",
+    killer: { harness: "test", file: ORDER, name: "a renewal overtakes the writes" },
+  },
+  {
+    row: "own 422",
+    bug: "a renewal overtakes the revocation of its lease",
+    file: "server/service/requests/renewals.ts",
+    anchor: "return !this.#changes.has(lease);",
+    replacement: "return lease > 0;",
+    killer: { harness: "test", file: ORDER, name: "of its lease keep their order" },
+  },
+  {
+    row: "own 423",
+    bug: "a revocation overtakes a renewal of its lease",
+    file: "server/service/requests/renewals.ts",
+    anchor: "this.#options.queue.expedite(write);",
+    replacement: "void write;",
+    killer: { harness: "test", file: ORDER, name: "of its lease keep their order" },
+  },
+  {
+    row: "own 424",
+    bug: "renewals wait for a commit",
+    file: "server/flow/write_queue.ts",
+    anchor: "this.#renewals.renewAllowance();",
+    replacement: "",
+    killer: { harness: "test", file: ORDER, name: "renewals go on while a leader commits nothing" },
+  },
+  {
+    row: "own 425",
+    bug: "all tokens share one turn",
+    file: "server/service/requests/proposer.ts",
+    anchor: "const owner = credential || address;",
+    replacement: "const owner = address;",
+    killer: { harness: "test", file: ORDER, name: "tokens take turns" },
+  },
+  {
+    row: "own 426",
+    bug: "a write that times out at once makes room at once",
+    file: "server/service/requests/proposer.ts",
+    anchor: "return timeoutMs < ABANDONED_MS &&",
+    replacement: "return timeoutMs < 0 &&",
+    killer: { harness: "test", file: ORDER, name: "short timeouts let no more writes" },
+  },
+  {
+    row: "own 427",
+    bug: "a renewal takes the result of another token's",
+    file: "server/service/requests/renewals.ts",
+    anchor: "write.owner === owner &&",
+    replacement: "",
+    killer: { harness: "test", file: ORDER, name: "repeats of one token share an entry" },
+  },
+  {
+    row: "own 428",
+    bug: "a renewal is held although its lease is about to end",
+    file: "server/service/requests/renewals.ts",
+    anchor: "Math.max(term.ttlMs / 2, spareMs)",
+    replacement: "0",
+    killer: { harness: "test", file: ORDER, name: "a renewal is not held if its lease has less" },
+  },
+  {
+    row: "own 429",
+    bug: "a client that renews in a loop is held each time",
+    file: "server/service/requests/renewals.ts",
+    anchor: "nowMs - lastMs < 2 * heartbeatMs ||",
+    replacement: "",
+    killer: {
+      harness: "test",
+      file: ORDER,
+      name: "a client that renews one lease after the other",
+    },
+  },
+  {
+    row: "own 430",
+    bug: "a full port locks out peers and probes",
+    file: "server/listener/listener.ts",
+    anchor: "else if (this.#maybeAdmitToReserve(incoming))",
+    replacement: "else if (this.#isClosing)",
+    killer: { harness: "test", file: PORT, name: "a full port answers a probe" },
+  },
+  {
+    row: "own 431",
+    bug: "the reserve serves clients",
+    file: "server/listener/listener.ts",
+    anchor: "if (!mayUseReserve(request.path)) throw NO_ROOM;",
+    replacement: "",
+    killer: { harness: "test", file: PORT, name: "a full port closes the connection of a client" },
+  },
+  {
+    row: "own 432",
+    bug: "all handshakes begin at once",
+    file: "server/listener/tls_server.ts",
+    anchor: "await this.#handshakes.acquire(remoteAddress);",
+    replacement: "",
+    killer: { harness: "test", file: PORT, name: "handshakes begin a few in each round" },
+  },
+  {
+    row: "own 433",
+    bug: "probes and renewals wait with all requests",
+    file: "server/listener/listener.ts",
+    anchor: "isUrgent ? this.#urgentRequests : this.#requests",
+    replacement: "this.#requests",
+    killer: { harness: "test", file: PORT, name: "requests beyond those of a round wait" },
+  },
+  {
+    row: "own 434",
+    bug: "a connection with renewals is read less often",
+    file: "server/listener/http2/connection.ts",
+    anchor: " && !this.#hasUrgent",
+    replacement: "",
+    killer: {
+      harness: "test",
+      file: PORT,
+      name: "a connection with waiting requests is read less often",
+    },
+  },
+  {
+    row: "own 435",
+    bug: "a node has no order of work at all",
+    file: "server/flow/entry_limit.ts",
+    anchor: "return Math.min(factor * this.#entriesMax, ENTRIES_MAX);",
+    replacement: "return Infinity;",
+    also: [{
+      file: "server/flow/intake.ts",
+      anchor: "this.#steps >= this.#stepsMax ||",
+      replacement: "",
+    }],
+    killer: livenessSeeds(["I90"], { only: ["overload"] }),
+  },
+];
