@@ -44,16 +44,16 @@ export class Scheduler {
   /** The time at which the running slice spends the budget. */
   #endMs = -Infinity;
   #extraMs = 0;
-  #sliceCount = 0;
+  #sliceEndedMs = -Infinity;
 
   /** Creates a scheduler without work. */
   constructor(loop: EventLoop) {
     this.#loop = loop;
   }
 
-  /** The number of slices so far. While it stays the same, the thread has no backlog. */
-  get sliceCount(): number {
-    return this.#sliceCount;
+  /** The time since which the thread has had no backlog; infinite while it has one. */
+  get idleSinceMs(): number {
+    return this.#isRunning ? Infinity : this.#sliceEndedMs;
   }
 
   /** Whether long work must pause before it goes on. Outside a slice it must. */
@@ -98,13 +98,13 @@ export class Scheduler {
     if (this.#lanes[other].length > 0) this.#lastLane = other;
     this.#endMs = this.#loop.nowMs() + this.#leftMs;
     this.#extraMs = 0;
-    this.#sliceCount++;
     this.#loop.afterMicrotasks(this.#endSlice);
     this.#lanes[this.#lastLane].shift()!();
   }
 
   readonly #endSlice = (): void => {
-    this.#leftMs = this.#endMs - this.#loop.nowMs();
+    this.#sliceEndedMs = this.#loop.nowMs();
+    this.#leftMs = this.#endMs - this.#sliceEndedMs;
     this.#endMs = -Infinity;
     if (this.#leftMs <= 0) {
       const overdrawnMs = Math.max(0, -this.#leftMs - this.#extraMs);
