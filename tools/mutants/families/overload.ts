@@ -77,7 +77,7 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/service/requests/renewals.ts",
     anchor: "Math.max(term.ttlMs / 2, spareMs)",
     replacement: "0",
-    killer: { harness: "test", file: ORDER, name: "a renewal is not held if its lease has less" },
+    killer: { harness: "test", file: ORDER, name: "a renewal is not held if" },
   },
   {
     row: "own 429",
