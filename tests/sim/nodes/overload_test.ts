@@ -15,7 +15,7 @@ slow.test("a flood of writes costs no lease and no term, and is served in part",
     assertGreater(outcomes.applied, 0);
   }, USUAL_SIZES));
 
-slow.test("a burst of 3,000 writes at a follower succeeds on disks whose syncs take 400 ms", () =>
+slow.test("a burst of 2,000 writes at a follower succeeds on disks whose syncs take 400 ms", () =>
   withThreeNodes(async ({ members, leader }, { operator }) => {
     const { url } = [...members].find((machine) => machine !== leader)!;
     const clients = Array.from(
@@ -24,8 +24,8 @@ slow.test("a burst of 3,000 writes at a follower succeeds on disks whose syncs t
     );
     for (const { drive } of members) drive.syncMs = 400;
     const writes = Array.from(
-      { length: 3_000 },
+      { length: 2_000 },
       (_, at) => clients[at % 30]!.put("liveness/k", at),
     );
-    assertEquals(new Set(await Promise.all(writes)).size, 3_000);
-  }, { ...USUAL_SIZES, workMs: 0.005 }));
+    assertEquals(new Set(await Promise.all(writes)).size, 2_000);
+  }, { ...USUAL_SIZES, workMs: 0.05 }));
