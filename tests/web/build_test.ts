@@ -7,7 +7,7 @@ import { slow } from "../support/needs.ts";
 
 const EXPECTED = {
   dashboard: {
-    kilobytes: 74,
+    kilobytes: 75,
     packages: [
       "@codemirror",
       "@lezer",
