@@ -94,6 +94,7 @@ export {
   type Comparable,
   type Compare,
   connect,
+  type ConnectedClient,
   type ConnectOptions,
   type Countable,
   type DeleteAnswer,

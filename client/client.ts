@@ -328,17 +328,6 @@ export interface Client extends Kv {
   samples(options?: RequestOptions): Promise<ResponseOf<"samples">>;
 
   /**
-   * Returns the requests a second, connections and watches of each client of one node.
-   *
-   * @example
-   * ```ts
-   * declare const kv: Client;
-   * const [busiest] = (await kv.clients()).clients;
-   * ```
-   */
-  clients(options?: RequestOptions): Promise<ResponseOf<"clients">>;
-
-  /**
    * Returns the metrics of one node in the text format of Prometheus.
    *
    * @example
@@ -350,9 +339,26 @@ export interface Client extends Kv {
   metrics(options?: RequestOptions): Promise<string>;
 }
 
+/**
+ * The client that `connect` returns. Programs implement {@linkcode Client} in their fakes and wrappers,
+ * so new methods join this type. Do not implement it.
+ */
+export interface ConnectedClient extends Client {
+  /**
+   * Returns the requests a second, connections and watches of each client of one node.
+   *
+   * @example
+   * ```ts
+   * declare const kv: ConnectedClient;
+   * const [busiest] = (await kv.clients()).clients;
+   * ```
+   */
+  clients(options?: RequestOptions): Promise<ResponseOf<"clients">>;
+}
+
 /** The methods that {@linkcode plainMethods} creates. */
 export type PlainMethods =
-  & Omit<Client, keyof Kv | "tryLock" | "withLock" | "observe">
+  & Omit<ConnectedClient, keyof Kv | "tryLock" | "withLock" | "observe">
   & ClusterMethods;
 
 /** Creates the methods that need nothing but requests. */

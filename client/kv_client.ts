@@ -15,7 +15,7 @@ import { claim, firstOf, tryClaim, WITHDRAW_MS_MAX } from "./lease/mutex.ts";
 import { electedOf, leadersOf } from "./lease/observe.ts";
 import { Places } from "./lease/places.ts";
 import { Updater } from "./updater.ts";
-import { type Client, type PlainMethods, plainMethods } from "./client.ts";
+import { type Client, type ConnectedClient, type PlainMethods, plainMethods } from "./client.ts";
 import { Collection, type CollectionOptions } from "./collection/collection.ts";
 import { Discovery } from "./nodes/discovery.ts";
 import { checkKey, orNull } from "./kv_error.ts";
@@ -85,7 +85,7 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
   #ended: Promise<void> | undefined;
 
   /** Creates a client with all its methods. */
-  static create(options: ConnectOptions): Client {
+  static create(options: ConnectOptions): ConnectedClient {
     const client = new KvClient(options);
     return Object.assign(client, plainMethods(client.#requester));
   }
@@ -349,7 +349,7 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
  * @throws {TypeError} if an endpoint is not an http or https URL, or none is given
  * @throws {RangeError} if `timeoutMs` is `NaN`
  */
-export function connect(options: ConnectOptions): Client {
+export function connect(options: ConnectOptions): ConnectedClient {
   return KvClient.create(options);
 }
 

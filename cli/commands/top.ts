@@ -1,6 +1,6 @@
 // `raftkv top`: shows which clients cause the load.
 
-import { type Client, KvError } from "@raftkv/client";
+import { type ConnectedClient, KvError } from "@raftkv/client";
 import type { MemberJson, ResponseOf, TypeOf } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";
 import type { Command, Invocation } from "../command.ts";
@@ -67,7 +67,7 @@ async function askNodes(invocation: Invocation): Promise<readonly NodeResult<Rep
   return [...given, ...await requestEach(invocation, ask, { urls: [...urls] })];
 }
 
-async function ask(client: Client): Promise<Reply> {
+async function ask(client: ConnectedClient): Promise<Reply> {
   const [counts, listed] = await Promise.all([
     client.clients().catch(asKvError),
     client.members({ consistency: "stale" }).catch(asKvError),

@@ -1,6 +1,6 @@
 // Connects a command to the nodes that its flags name.
 
-import { type Client, connect, type ConnectOptions, KvError } from "@raftkv/client";
+import { connect, type ConnectedClient, type ConnectOptions, KvError } from "@raftkv/client";
 import { clientTransport } from "./client_transport.ts";
 import type { Invocation } from "../command.ts";
 import { asUsage, UsageError } from "../failures.ts";
@@ -62,7 +62,7 @@ export function timeoutMsOf({ flags }: Invocation, { isBulk = false } = {}): num
  *
  * @throws {UsageError} if an endpoint is not a URL
  */
-export function connectFor(invocation: Invocation, options: ClientOptions = {}): Client {
+export function connectFor(invocation: Invocation, options: ClientOptions = {}): ConnectedClient {
   return asUsage(() => connect(connectOptionsOf(invocation, options)));
 }
 
@@ -72,7 +72,7 @@ export type NodeResult<T> = { readonly endpoint: string } & (T | { readonly erro
 /** Sends a request to each endpoint separately, or to each of other URLs. */
 export function requestEach<T>(
   invocation: Invocation,
-  request: (client: Client) => Promise<T>,
+  request: (client: ConnectedClient) => Promise<T>,
   { urls = endpointsOf(invocation) }: { readonly urls?: readonly string[] } = {},
 ): Promise<NodeResult<T>[]> {
   const endpoints = endpointsOf(invocation);

@@ -24,7 +24,6 @@ async function useEachMethod(kv: Client): Promise<void> {
   await assertRejects(() => kv.diff({ from: revision + 1 }), KvError, "The store is at revision");
   assertEquals((await kv.describeNode()).revision, revision);
   assert(Array.isArray((await kv.samples()).samples));
-  assertEquals((await kv.clients()).clients[0]?.kind, "address");
   assert((await kv.takeSnapshot()).sizeBytes > 0);
   assertStringIncludes(await kv.metrics(), "# TYPE raftkv_");
   assertStringIncludes(await new Response(await kv.backup()).text(), "shop");
@@ -36,6 +35,7 @@ for (const [way, options] of [["a WebSocket", {}], ["HTTP", { webSocket: false }
     await using site = new InProcessCluster();
     await using kv = connect({ endpoints: [(await site.start()).url], ...options });
     await useEachMethod(kv);
+    assertEquals((await kv.clients()).clients[0]?.kind, "address");
   });
 }
 

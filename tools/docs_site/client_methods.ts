@@ -2,7 +2,10 @@
 
 /** The declarations by the name that the manual gives their object. */
 const OBJECTS: Readonly<Record<string, readonly (readonly [file: string, type: string])[]>> = {
-  "kv": [["kv.ts", "Kv"], ["client.ts", "Client"], ["cluster.ts", "ClusterMethods"]],
+  "kv": [["kv.ts", "Kv"], ["client.ts", "Client"], ["client.ts", "ConnectedClient"], [
+    "cluster.ts",
+    "ClusterMethods",
+  ]],
   "kv.auth": [["auth.ts", "Auth"]],
   "txn": [["txn/txn.ts", "Txn"]],
   "collection": [["collection/collection.ts", "Collection"]],
