@@ -18,7 +18,7 @@ import {
   noteFragile,
   type RollbackLine,
   rollbackLine,
-} from "./rollback/command_line.ts";
+} from "../bulk/rollback_line.ts";
 
 /** Deletes keys; the exit code is 4 if none exists. */
 export const delCommand: Command = {
@@ -140,8 +140,8 @@ async function deleteInTxn(
 
 /** Reads the keys and the state of the history. The modules would slow down the start of every command. */
 async function prepare(invocation: Invocation, client: Client, prefixes: readonly string[]) {
-  const { measureDeletion } = await import("./undo/footprints.ts");
-  const { UndoCheck } = await import("./undo/undo_check.ts");
+  const { measureDeletion } = await import("../bulk/footprints.ts");
+  const { UndoCheck } = await import("../bulk/undo_check.ts");
   const measured = await measureDeletion(client, prefixes);
   return { ...measured, check: await UndoCheck.begin(invocation, client) };
 }

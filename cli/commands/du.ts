@@ -11,7 +11,7 @@ import { countIn } from "../parse/units.ts";
 import { printableKey } from "../terminal/printable.ts";
 import { HEADING, lineOf, sizeText } from "./du/lines.ts";
 import { noteWildcard } from "./list.ts";
-import { planScan, SCAN_HELP } from "./scan.ts";
+import { planScan, SCAN_HELP } from "../bulk/scan.ts";
 
 const LARGEST_DEFAULT = 10;
 const LARGEST_MAX = 1_000;

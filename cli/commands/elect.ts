@@ -8,7 +8,7 @@ import { EXIT } from "../exit_code.ts";
 import { CommandFailure } from "../failures.ts";
 import { describeBytes } from "../terminal/binary.ts";
 import { printable, printableValue, terminalValue } from "../terminal/printable.ts";
-import { HOLDING_FLAGS, runWhileHolding } from "./run_while_holding.ts";
+import { HOLDING_FLAGS, runWhileHolding } from "../run_while_holding.ts";
 
 /** Runs a program while it is the elected leader, or shows the leader. */
 export const electCommand: Command = {

@@ -5,7 +5,7 @@ import type { Command, Invocation } from "../command.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { writePages } from "./list.ts";
 import { AT_FLAG, STALE_FLAG } from "../parse/read_options.ts";
-import { DATABASE_FLAG } from "./deno_kv/location.ts";
+import { DATABASE_FLAG } from "../deno_kv/location.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
 import { anyAborted, stopSignal } from "../stop_signal.ts";
 import { counted } from "../parse/units.ts";
@@ -42,7 +42,7 @@ export const exportCommand: Command = {
     if (invocation.flags.get(AT_FLAG.name) !== undefined) {
       throw new UsageError("Cannot use --at with --deno-kv: Export the prefix deno/NAME/ instead");
     }
-    const { exportDatabase } = await import("./deno_kv/export_database.ts");
+    const { exportDatabase } = await import("./export/export_database.ts");
     return await exportDatabase(invocation, location);
   },
 };

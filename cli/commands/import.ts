@@ -4,14 +4,14 @@ import type { Client } from "@raftkv/client";
 import { UsageError } from "../failures.ts";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor, timeoutMsOf } from "../connect/connection.ts";
-import { DATABASE_FLAG, isServerUrl, isSqlite } from "./deno_kv/location.ts";
-import { ETCD_FLAGS, etcdFlagIn, isEtcdServer } from "./etcd/location.ts";
-import type { EtcdTarget } from "./etcd/target.ts";
+import { DATABASE_FLAG, isServerUrl, isSqlite } from "../deno_kv/location.ts";
+import { ETCD_FLAGS, etcdFlagIn, isEtcdServer } from "../etcd/location.ts";
+import type { EtcdTarget } from "../etcd/target.ts";
 import { beyondLimits, needsEtcdApi } from "./import/beyond_limits.ts";
 import { counted, countIn, describeSeconds } from "../parse/units.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { describeLeased, formatAmong, FORMATS, type Pair } from "./import/pair.ts";
-import type { Input } from "./import/input.ts";
+import { describeLeased, formatAmong, FORMATS, type Pair } from "../sources/pair.ts";
+import type { Input } from "../sources/input.ts";
 import type { PairWriter } from "./import/batch.ts";
 import { importPairs, writerFor } from "./import/importer.ts";
 import { explainFailure, openSource } from "./import/failure.ts";
@@ -91,7 +91,7 @@ async function importFile(invocation: Invocation): Promise<ExitCode> {
     const kind = format ?? (await isEtcdServer(invocation, path) ? "etcd" : "deno-kv");
     if (kind === "deno-kv") return await importDenoKv(invocation, path);
     if (kind === "etcd") {
-      const { importEtcd } = await import("./etcd/import_etcd.ts");
+      const { importEtcd } = await import("./import/import_etcd.ts");
       return await importEtcd(invocation, path);
     }
   }
@@ -116,7 +116,7 @@ async function importFile(invocation: Invocation): Promise<ExitCode> {
     await content.cancel().catch(() => {});
     throw new UsageError(`Cannot use --database: "${path}" is not a Deno KV database`);
   }
-  const { openInput } = await import("./import/input.ts");
+  const { openInput } = await import("../sources/input.ts");
   let input: Input;
   try {
     input = await openInput(content, { format, path, sizeBytes, prefix, skip });
@@ -133,7 +133,7 @@ async function importFile(invocation: Invocation): Promise<ExitCode> {
 }
 
 async function importDenoKv(invocation: Invocation, location: string): Promise<ExitCode> {
-  const { importDatabase } = await import("./deno_kv/import_database.ts");
+  const { importDatabase } = await import("./import/import_database.ts");
   return await importDatabase(invocation, location);
 }
 
@@ -148,8 +148,8 @@ interface Source {
 
 /** Begins the check of the history. Only a person who can be asked waits for a second pass. */
 async function checkHistory(invocation: Invocation, client: Client, source: Source) {
-  const { UndoCheck } = await import("./undo/undo_check.ts");
-  const { measureImport } = await import("./undo/footprints.ts");
+  const { UndoCheck } = await import("../bulk/undo_check.ts");
+  const { measureImport } = await import("../bulk/footprints.ts");
   const { input, reopen, signal } = source;
   const isKnown = mayAsk(invocation) && (Array.isArray(input.pairs) || reopen !== null);
   const again = !isKnown ? null : Array.isArray(input.pairs) ? input : await reopen!();
@@ -179,7 +179,7 @@ async function store(invocation: Invocation, source: Source): Promise<ExitCode> 
   await using owned = new AsyncDisposableStack();
   let etcd: Promise<EtcdTarget> | undefined;
   const openEtcd = async () => {
-    const { EtcdTarget } = await import("./etcd/target.ts");
+    const { EtcdTarget } = await import("../etcd/target.ts");
     return owned.use(new EtcdTarget(invocation, { timeoutMs: timeoutMsOf(invocation), signal }));
   };
   const { output } = invocation;

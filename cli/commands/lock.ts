@@ -2,7 +2,7 @@
 
 import type { Command, Invocation } from "../command.ts";
 import { printable } from "../terminal/printable.ts";
-import { HOLDING_FLAGS, runWhileHolding } from "./run_while_holding.ts";
+import { HOLDING_FLAGS, runWhileHolding } from "../run_while_holding.ts";
 
 /** Holds a lock for as long as a program runs. */
 export const lockCommand: Command = {

@@ -9,7 +9,7 @@ import { DENO_KEY_HELP } from "../parse/keys.ts";
 import { AT_FLAG, STALE_FLAG } from "../parse/read_options.ts";
 import { countIn } from "../parse/units.ts";
 import { printable, printableJson, printableKey } from "../terminal/printable.ts";
-import { planScan, SCAN_HELP } from "./scan.ts";
+import { planScan, SCAN_HELP } from "../bulk/scan.ts";
 
 /** Lists the keys that contain a text, or whose values do. */
 export const searchCommand: Command = {

@@ -2,8 +2,8 @@
 
 /** Files whose tests take several seconds of CPU time together, not counting system tests. */
 export const HEAVY_FILES: ReadonlySet<string> = new Set([
-  "tests/cli/queue_test.ts",
-  "tests/cli/snapshot_test.ts",
+  "tests/cli/commands/queue_test.ts",
+  "tests/cli/commands/snapshot/snapshot_test.ts",
   "tests/client/denokv/queue_test.ts",
   "tests/client/request/exactly_once_test.ts",
   "tests/core/kv/arena_compactor_test.ts",

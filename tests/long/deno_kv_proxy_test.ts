@@ -2,7 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import { openRemote } from "../support/harness/open_deno_kv.ts";
-import { bankThrough } from "../cli/proxy/proxy_bank.ts";
+import { bankThrough } from "../cli/commands/proxy/proxy_bank.ts";
 import { startProxy } from "../support/harness/proxy_process.ts";
 import { Cluster } from "../support/harness/cluster.ts";
 import { Ports } from "../support/harness/ports.ts";

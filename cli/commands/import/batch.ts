@@ -1,8 +1,8 @@
 // The pairs that an import stores in one transaction.
 
 import { LIMITS } from "@raftkv/core";
-import type { PlacedPair } from "./input.ts";
-import type { Pair } from "./pair.ts";
+import type { PlacedPair } from "../../sources/input.ts";
+import type { Pair } from "../../sources/pair.ts";
 
 /** The most operations of a transaction. */
 export const BATCH_PAIRS_MAX: number = LIMITS.commitOperationsMax;

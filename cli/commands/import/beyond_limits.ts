@@ -3,7 +3,7 @@
 import { LIMITS } from "@raftkv/core";
 import { bytesOf, unescapeBytes } from "@raftkv/core/codec";
 import type { EtcdPair } from "@raftkv/server/etcd-client";
-import type { Format, Pair } from "./pair.ts";
+import type { Format, Pair } from "../../sources/pair.ts";
 
 /** Leaves room for the key in a request. */
 const JSON_BYTES_MAX = 1_500_000;

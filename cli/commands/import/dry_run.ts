@@ -6,13 +6,13 @@ import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { clauseOf } from "../../failures.ts";
 import { counted } from "../../parse/units.ts";
 import { printableJson, printableKey, shortened, shownPair } from "../../terminal/printable.ts";
-import { ImportSizes } from "../undo/footprints.ts";
-import { UndoCheck } from "../undo/undo_check.ts";
+import { ImportSizes } from "../../bulk/footprints.ts";
+import { UndoCheck } from "../../bulk/undo_check.ts";
 import { needsEtcdApi } from "./beyond_limits.ts";
 import { explainFailure } from "./failure.ts";
-import type { Input } from "./input.ts";
-import { describeLeased } from "./pair.ts";
-import { refusalOf } from "./stored_form.ts";
+import type { Input } from "../../sources/input.ts";
+import { describeLeased } from "../../sources/pair.ts";
+import { refusalOf } from "../../sources/stored_form.ts";
 
 const KEYS_SHOWN = 10;
 /** A note cuts a key of this length. */

@@ -6,7 +6,7 @@ import { EXIT } from "../../exit_code.ts";
 import { BadLine, clauseOf, CommandFailure, isInDoubt, reasonOf } from "../../failures.ts";
 import { printable } from "../../terminal/printable.ts";
 import type { ImportFailure } from "./importer.ts";
-import { BadPair } from "./pair.ts";
+import { BadPair } from "../../sources/pair.ts";
 import { describeStop } from "./stop_report.ts";
 
 /**

@@ -4,8 +4,8 @@
 import { type Kv, KvError, put, type Timers } from "@raftkv/client";
 import { isInDoubt } from "../../failures.ts";
 import { Batch, type NumberedPair, type PairWriter } from "./batch.ts";
-import type { PlacedPair } from "./input.ts";
-import type { Pair } from "./pair.ts";
+import type { PlacedPair } from "../../sources/input.ts";
+import type { Pair } from "../../sources/pair.ts";
 import type { ImportCounts } from "./stop_report.ts";
 
 /** The transactions in flight: enough to hide round trips, few enough to leave room for others. */

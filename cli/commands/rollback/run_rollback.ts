@@ -20,9 +20,9 @@ import { stopSignal } from "../../stop_signal.ts";
 import { confirm } from "../../terminal/confirm.ts";
 import { printableKey } from "../../terminal/printable.ts";
 import { withProgress } from "../../terminal/progress.ts";
-import { measureRollback } from "../undo/footprints.ts";
-import { UndoCheck } from "../undo/undo_check.ts";
-import { lineToPaste, noteFragile, rollbackLine } from "./command_line.ts";
+import { measureRollback } from "../../bulk/footprints.ts";
+import { UndoCheck } from "../../bulk/undo_check.ts";
+import { lineToPaste, noteFragile, rollbackLine } from "../../bulk/rollback_line.ts";
 
 /** The state to go back to. */
 interface Target {

@@ -11,7 +11,7 @@ import {
   when,
 } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
-import { OPERATION_BYTES, sizeOfText } from "../import/stored_form.ts";
+import { OPERATION_BYTES, sizeOfText } from "../../sources/stored_form.ts";
 
 /** The writes that make a prefix equal to a source. */
 export interface SyncPlan extends RollbackPlan {

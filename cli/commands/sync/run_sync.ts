@@ -11,9 +11,9 @@ import { confirm } from "../../terminal/confirm.ts";
 import { differenceLines } from "../../terminal/difference.ts";
 import { printableKey } from "../../terminal/printable.ts";
 import { withProgress } from "../../terminal/progress.ts";
-import { lineToPaste, rollbackLine } from "../rollback/command_line.ts";
-import { measureRollback } from "../undo/footprints.ts";
-import { UndoCheck } from "../undo/undo_check.ts";
+import { lineToPaste, rollbackLine } from "../../bulk/rollback_line.ts";
+import { measureRollback } from "../../bulk/footprints.ts";
+import { UndoCheck } from "../../bulk/undo_check.ts";
 import { commitAtOnce, oldValuesOf, planSync, type SyncPlan } from "./plan.ts";
 import { readSource } from "./source.ts";
 

@@ -5,12 +5,12 @@ import type { Invocation } from "../../command.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 import { counted } from "../../parse/units.ts";
 import { printable, shortened } from "../../terminal/printable.ts";
-import { isServerUrl, isSqlite } from "../deno_kv/location.ts";
+import { isServerUrl, isSqlite } from "../../deno_kv/location.ts";
 import { openSource } from "../import/failure.ts";
-import { formatAmong, FORMATS, isYamlName } from "../import/pair.ts";
-import { refusalOf, storedFormOf } from "../import/stored_form.ts";
-import { compareKeys } from "../undo/footprints.ts";
-import { readFolder } from "./folder.ts";
+import { formatAmong, FORMATS, isYamlName } from "../../sources/pair.ts";
+import { refusalOf, storedFormOf } from "../../sources/stored_form.ts";
+import { compareKeys } from "../../bulk/footprints.ts";
+import { readFolder } from "../../sources/folder.ts";
 
 /** A message cuts a key of this length. */
 const KEY_COLUMNS = 200;
@@ -61,7 +61,7 @@ async function readFile(
   const values = new Map<string, RawValue>();
   let leased = 0;
   try {
-    const { openInput } = await import("../import/input.ts");
+    const { openInput } = await import("../../sources/input.ts");
     const { pairs, notes = [], warning } = await openInput(content, { format, path });
     for await (const { pair } of pairs) {
       if (pair.isLeased === true) leased++;

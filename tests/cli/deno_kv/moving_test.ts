@@ -12,7 +12,7 @@ import {
 import { DatabaseSync } from "node:sqlite";
 import { run } from "@raftkv/cli";
 import { RaftKV } from "@raftkv/embed";
-import { openFileSource } from "../../../cli/commands/deno_kv/file_source.ts";
+import { openFileSource } from "../../../cli/deno_kv/file_source.ts";
 import { FakeSurroundings, type Given } from "../fake_surroundings.ts";
 import { task } from "../../process/raftkv.ts";
 import { until } from "../../support/harness/until.ts";

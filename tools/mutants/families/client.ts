@@ -160,7 +160,7 @@ export const CLIENT: readonly Mutant[] = [
     replacement: "",
     killer: {
       harness: "test",
-      file: "cli/health_splits_test.ts",
+      file: "cli/commands/health/splits_test.ts",
       name: "a leader that an election has deposed is no second leader",
     },
   },

@@ -1,0 +1,78 @@
+// Writes the command lines that resume or undo a change of many keys.
+
+import type { FlagValues, Invocation } from "../command.ts";
+import { counted } from "../parse/units.ts";
+import type { Output } from "../terminal/output.ts";
+import { printable } from "../terminal/printable.ts";
+
+/** The arguments of a rollback. */
+export interface RollbackLine {
+  readonly prefix: string;
+  readonly to: number;
+  readonly until: number;
+  /** The backup file, if the keys come from one. */
+  readonly from?: string | undefined;
+  readonly includeLeased?: boolean;
+}
+
+/** The flags that choose a cluster and open it. Without them, the line could change another cluster. */
+const CONNECTION_FLAGS = ["endpoints", "node", "token-file", "cacert", "client-cert", "client-key"];
+
+/**
+ * Returns the command, quoted for a POSIX shell.
+ *
+ * @param given The flags of the command that prints it.
+ */
+export function rollbackLine(
+  { prefix, to, until, from, includeLeased }: RollbackLine,
+  given: Pick<FlagValues, "all">,
+): string {
+  const flags = [
+    ...CONNECTION_FLAGS.flatMap((name) =>
+      given.all(name).map((value) => `--${name} ${quoted(value)}`)
+    ),
+    ...from === undefined ? [] : [`--from ${quoted(from)}`],
+    `--to ${to} --until ${until}`,
+    ...includeLeased === true ? ["--include-leased"] : [],
+  ].join(" ");
+  if (prefix.startsWith("-")) return `raftkv rollback ${flags} -- ${quoted(prefix)}`;
+  return `raftkv rollback ${prefix === "" ? "--all" : quoted(prefix)} ${flags}`;
+}
+
+/**
+ * Returns the command for a person to paste. It also names the nodes of `RAFTKV_ENDPOINTS`, which may
+ * have been set for one command only.
+ */
+export function lineToPaste(
+  rollback: RollbackLine,
+  { flags, context }: Pick<Invocation, "flags" | "context">,
+): string {
+  const endpoints = context.env("RAFTKV_ENDPOINTS")?.trim() ?? "";
+  const isNamed = (flags.get("endpoints") ?? flags.get("node")) !== undefined;
+  if (isNamed || endpoints === "") return rollbackLine(rollback, flags);
+  return rollbackLine(rollback, {
+    all: (name) => name === "endpoints" ? [endpoints] : flags.all(name),
+  });
+}
+
+/** Says how many of the replaced values an undo may not bring back. */
+export async function noteFragile(output: Output, count: number): Promise<void> {
+  if (count === 0) return;
+  await output.note(
+    `a rollback may skip ${counted(count, "key")} that had a TTL or a lease, or that only ` +
+      "etcd's API or Deno KV can write",
+  );
+}
+
+function quoted(word: string): string {
+  return /^[\w./:@-]+$/.test(word) ? word : `'${Array.from(word, withinQuotes).join("")}'`;
+}
+
+/** Spells a character between single quotes. The shell computes one that could control a terminal. */
+function withinQuotes(character: string): string {
+  if (character === "'") return "'\\''";
+  // A substitution would drop a line feed, and older shells lack `$'…'`.
+  if (character === "\n" || printable(character) === character) return character;
+  const octal = Array.from(new TextEncoder().encode(character), (byte) => `\\${byte.toString(8)}`);
+  return `'"$(printf '${octal.join("")}')"'`;
+}

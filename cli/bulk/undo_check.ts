@@ -1,0 +1,251 @@
+// Finds out whether the history holds the undo of a command that changes many keys: by a forecast before
+// it writes, and by the history itself afterwards.
+
+import { type Client, KvError } from "@raftkv/client";
+import { describeAge, type NodeAnswer } from "@raftkv/core/api";
+import {
+  fateOf,
+  fillsStore,
+  Footprint,
+  type HistoryFate,
+  isMuchShorter,
+  REVISIONS_SLACK,
+} from "@raftkv/core/internal";
+import type { Invocation } from "../command.ts";
+import { CommandFailure } from "../failures.ts";
+import { confirm, mayAsk } from "../terminal/confirm.ts";
+
+/** The fields about the undo in the JSON of a result. */
+export interface Undoable {
+  /** Whether a rollback can undo the change; null if that is uncertain. */
+  readonly undoable: boolean | null;
+  /** Present if the history has lost many of its earlier revisions. */
+  readonly historyShortened?: true;
+}
+
+/** The longest wait for the end of a compaction. */
+const SETTLE_MS_MAX = 10_000;
+const POLL_MS = 100;
+/** The least time for which an undo that is offered must work. */
+const USE_MS_MIN = 30_000;
+
+const WARNINGS = {
+  lost: "the history cannot keep this change, so that no rollback can undo it or reach an " +
+    "earlier state",
+  shortened: "the history has no room for this change beside its earlier revisions: it loses " +
+    "many of those, and perhaps the change too",
+} as const;
+
+/** The check of one command. */
+export class UndoCheck {
+  readonly #invocation: Invocation;
+  readonly #client: Client;
+  /** The node before the first write; null if it does not describe itself. */
+  readonly #before: NodeAnswer | null;
+  readonly #startedMs = performance.now();
+  #fate: HistoryFate = "kept";
+  /** The reason why an undo is uncertain. */
+  #doubt = "the cluster does not say whether its history keeps this change";
+  #watching: Promise<void> | null = null;
+  #watchedMs = performance.now();
+
+  private constructor(invocation: Invocation, client: Client, before: NodeAnswer | null) {
+    this.#invocation = invocation;
+    this.#client = client;
+    this.#before = before;
+  }
+
+  /** Reads the state of the history. To be called before the first write. */
+  static async begin(invocation: Invocation, client: Client): Promise<UndoCheck> {
+    return new UndoCheck(invocation, client, await client.describeNode().catch(nullIfRefused));
+  }
+
+  /** Returns the first key that the token may not write; null if there is none, or no node tells. */
+  forbiddenAmong(keys: Iterable<string>): string | null {
+    const prefixes = this.#before?.permissions.write ?? [""];
+    for (const key of keys) if (!prefixes.some((prefix) => key.startsWith(prefix))) return key;
+    return null;
+  }
+
+  /** Returns a warning if a change would fill the store; null otherwise, or if that is not known. */
+  quotaWarning(change: Footprint | null): string | null {
+    const history = this.#before?.history;
+    if (history === undefined || change === null || !fillsStore(history.memory, change)) {
+      return null;
+    }
+    return "this would fill the store's quota, and a full store refuses writes";
+  }
+
+  /** Whether the history is expected to lose revisions. */
+  get expectsLoss(): boolean {
+    return this.#fate !== "kept";
+  }
+
+  /** Whether the history is expected to have a revision still after the change of the forecast. */
+  expectsToKeep(revision: number, change: Footprint | null): boolean {
+    const before = this.#before;
+    if (before?.history === undefined || change === null) return true;
+    const end = before.revision + change.revisions;
+    const { revisionsMax } = before.history.retention;
+    return !this.expectsLoss && (end - revision <= revisionsMax ||
+      end - before.compactRevision <= revisionsMax * REVISIONS_SLACK);
+  }
+
+  /**
+   * Predicts the fate of the history. Returns the warning for a person, or null if none is due.
+   *
+   * @param change Null if it is not known; `compacts` if the command itself compacts the history.
+   */
+  async forecast(change: Footprint | "compacts" | null): Promise<string | null> {
+    const before = this.#before;
+    if (before === null || change === null) return null;
+    // A new store is at revision 1.
+    this.#fate = change !== "compacts"
+      ? fateAt(before, change)
+      : before.revision > 1
+      ? "lost"
+      : "kept";
+    return this.#fate === "kept" ? null : `${WARNINGS[this.#fate]}; ${await this.#backup()}`;
+  }
+
+  /**
+   * Warns if the history will lose revisions. A person is asked, and a script continues.
+   *
+   * @param options `subject` tells the person in a sentence what the command is about to do.
+   * @throws {CommandFailure} if the person does not agree
+   */
+  async agree(
+    change: Footprint | "compacts" | null,
+    { subject, signal }: { readonly subject: string; readonly signal?: AbortSignal },
+  ): Promise<void> {
+    const invocation = this.#invocation;
+    const warning = await this.forecast(change);
+    if (warning === null) return;
+    if (!mayAsk(invocation)) return await invocation.output.note(warning);
+    const stopped = new Promise<false>((resolve) => {
+      if (signal?.aborted) resolve(false);
+      signal?.addEventListener("abort", () => resolve(false), { once: true });
+    });
+    const explanation = `${subject}\nwarning: ${warning}`;
+    const answer = confirm(invocation, { explanation, word: "yes" });
+    if (await Promise.race([answer, stopped])) return;
+    throw new CommandFailure("Nothing was changed", { code: "not_agreed" });
+  }
+
+  /** Looks at the history now and then while a change of unknown size is written, and warns once. */
+  onProgress(): void {
+    const isDue = performance.now() - this.#watchedMs >= POLL_MS && this.#watching === null;
+    if (!isDue || this.expectsLoss || this.#before?.history === undefined) return;
+    // The end of the command looks again, and reports a failure to write.
+    this.#watching = this.#watch().catch(() => {}).finally(() => {
+      this.#watching = null;
+      this.#watchedMs = performance.now();
+    });
+  }
+
+  async #watch(): Promise<void> {
+    const node = await this.#client.describeNode();
+    if (fateAt(node, new Footprint()) === "kept" && !this.#isShortenedAt(node)) return;
+    this.#fate = "shortened";
+    await this.#invocation.output.note(`${WARNINGS.shortened}; ${await this.#backup()}`);
+  }
+
+  /**
+   * Waits until the history is within its limits, and says if it has lost the change. It never fails
+   * because of the cluster: the change is made.
+   *
+   * @param revisions `to` is the last before the change, and `until` its last. By default they are
+   *   those of the store at the start and now.
+   */
+  async conclude(
+    revisions: { readonly to?: number; readonly until?: number } = {},
+  ): Promise<Undoable> {
+    await this.#watching;
+    const before = this.#before;
+    if (this.#fate === "lost") return { undoable: false };
+    if (before === null) return { undoable: null };
+    const { to = before.revision, until } = revisions;
+    const node = await this.#settled(to, until).catch(nullIfFailed);
+    if (node === null) return { undoable: null };
+    const { output } = this.#invocation;
+    if (node.compactRevision > to) {
+      await output.note(
+        `the history has not kept this change, so that no rollback can undo it; only a backup of ` +
+          `revision ${to} or earlier has the old values; ${await this.#backup()}`,
+      );
+      return { undoable: false };
+    }
+    const undoable = this.#isCertainAt(node) || null;
+    if (!this.#isShortenedAt(node)) return { undoable };
+    const backup = this.expectsLoss ? "" : `; ${await this.#backup()}`;
+    await output.note(`the history now begins at revision ${node.compactRevision}${backup}`);
+    return { undoable, historyShortened: true };
+  }
+
+  /** Prints the command line that undoes the change, as certain as it is. */
+  async offer({ undoable }: Undoable, line: string): Promise<void> {
+    if (undoable === false) return;
+    await this.#invocation.output.note(
+      undoable ? `to undo this: ${line}` : `${this.#doubt}; a rollback may fail: ${line}`,
+    );
+  }
+
+  /** Returns the node once it has applied the change and compacted; null if that takes too long. */
+  async #settled(to: number, given: number | undefined): Promise<NodeAnswer | null> {
+    const client = this.#client;
+    if (this.#before?.history === undefined) return await client.describeNode();
+    const until = given ?? (await client.revisionAt({})).revision;
+    for (const endMs = performance.now() + SETTLE_MS_MAX; performance.now() < endMs;) {
+      const node = await client.describeNode();
+      const isSettled = node.revision >= until && node.history?.isOverLimit !== true;
+      if (isSettled || node.compactRevision > to) return node;
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    }
+    this.#doubt = "the history is still being compacted";
+    return null;
+  }
+
+  #isCertainAt({ history }: NodeAnswer): boolean {
+    if (history === undefined || this.#before?.history === undefined) return false;
+    if (this.#before.history.memory.level === "full") {
+      this.#doubt = "the store was full, and may not take the old values back";
+    } else if (performance.now() - this.#startedMs + USE_MS_MIN > history.retention.ageMsMax) {
+      this.#doubt = "this change is nearly as old as the history may get";
+    } else return true;
+    return false;
+  }
+
+  #isShortenedAt(node: NodeAnswer): boolean {
+    const { revision, compactRevision } = this.#before!;
+    return node.compactRevision > compactRevision &&
+      isMuchShorter(revision - node.compactRevision, revision - compactRevision);
+  }
+
+  async #backup(): Promise<string> {
+    const last = (await this.#client.status().catch(nullIfFailed))?.backups?.last ?? null;
+    const save = "raftkv snapshot save FILE saves one";
+    return last === null
+      ? `no scheduled backup is known: ${save}`
+      : `the newest backup is on ${last.nodeId}, of revision ${last.revision} and ` +
+        `${describeAge(last.ageMs)} old; ${save}`;
+  }
+}
+
+function fateAt(
+  { history, revision, compactRevision }: NodeAnswer,
+  change: Footprint,
+): HistoryFate {
+  if (history === undefined) return "kept";
+  return fateOf({ ...history, revisions: revision - compactRevision }, change);
+}
+
+/** Returns null for a request that an earlier release does not know, or that the token may not make. */
+export function nullIfRefused(error: unknown): null {
+  if (error instanceof KvError && !error.retryable && error.code !== "timeout") return null;
+  throw error;
+}
+
+function nullIfFailed(error: unknown): null {
+  if (error instanceof KvError) return null;
+  throw error;
+}

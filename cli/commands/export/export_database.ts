@@ -1,0 +1,72 @@
+// Exports a database of the cluster to a file or a server of Deno KV.
+
+import type { Invocation } from "../../command.ts";
+import { EXIT, type ExitCode } from "../../exit_code.ts";
+import { CommandFailure, UsageError } from "../../failures.ts";
+import { stopSignal } from "../../stop_signal.ts";
+import { counted, describeSeconds } from "../../parse/units.ts";
+import { clusterPaths, databaseOf, RemoteDatabase } from "../../deno_kv/remote_database.ts";
+import { copy, moveFailure } from "../../deno_kv/copy.ts";
+import { describeKey, type Entry, type Target } from "../../deno_kv/entry.ts";
+import { writeFileTarget } from "../../deno_kv/file_target.ts";
+import { isServerUrl } from "../../deno_kv/location.ts";
+import { ServerPaths } from "../../deno_kv/server_paths.ts";
+
+/** The largest value of Deno KV. */
+const VALUE_BYTES_MAX = 65_536;
+const NOTHING = "nothing was written";
+
+/** Exports to a path or URL. */
+export async function exportDatabase(invocation: Invocation, location: string): Promise<ExitCode> {
+  const { flags, positionals, context, output } = invocation;
+  if (positionals.length > 0 || flags.has("stale")) {
+    throw new UsageError("Cannot use --deno-kv with a prefix or --stale: It exports a --database");
+  }
+  if (location === "" || location === "-") {
+    throw new UsageError("Cannot read --deno-kv: Expected a file or a URL");
+  }
+  const database = databaseOf(invocation);
+  const startedMs = performance.now();
+  using stop = stopSignal(context);
+  const { signal } = stop;
+  await using source = new RemoteDatabase(clusterPaths(invocation, database));
+  const copyTo = (target: Target | null, stateAtFailure: string) =>
+    copy(source, { target: sizeChecked(target), stderr: context.stderr, signal })
+      .catch((error) => Promise.reject(moveFailure(error, stateAtFailure)));
+  let exported: number;
+  if (isServerUrl(location)) {
+    await using server = new RemoteDatabase(new ServerPaths(invocation, { url: location, signal }));
+    // A server cannot take writes back, so a first pass checks all values.
+    await copyTo(null, NOTHING);
+    const target: Target = { store: (entries) => output.track(server.store(entries)) };
+    exported = await copyTo(target, "the export is incomplete");
+  } else {
+    exported = await writeFileTarget(location, (file) => copyTo(file, NOTHING));
+  }
+  const elapsedMs = Math.round(performance.now() - startedMs);
+  await output.result({
+    json: { exported, database, elapsedMs },
+    text: `wrote ${counted(exported, "key")} of database ${database} to ${location} in ${
+      describeSeconds(elapsedMs)
+    }`,
+  });
+  if (exported === 0) await output.note(`database ${database} is empty; check --database`);
+  return EXIT.ok;
+}
+
+function sizeChecked(target: Target | null): Target {
+  return {
+    store(entries) {
+      entries.forEach(checkSize);
+      return target?.store(entries);
+    },
+  };
+}
+
+function checkSize(entry: Entry): void {
+  if (entry.value.length <= VALUE_BYTES_MAX) return;
+  const reason = `Its value has ${entry.value.length} bytes, and Deno KV takes ${VALUE_BYTES_MAX}`;
+  throw new CommandFailure(`Cannot export ${describeKey(entry)}: ${reason}`, {
+    code: "value_too_large",
+  });
+}

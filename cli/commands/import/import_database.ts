@@ -1,0 +1,106 @@
+// Imports a file or a server of Deno KV into a database of the cluster.
+
+import type { Invocation } from "../../command.ts";
+import { connectFor } from "../../connect/connection.ts";
+import { EXIT, type ExitCode } from "../../exit_code.ts";
+import { isInDoubt, UsageError } from "../../failures.ts";
+import { stopSignal } from "../../stop_signal.ts";
+import { counted, countIn, describeSeconds } from "../../parse/units.ts";
+import { describeStop, type ImportCounts } from "./stop_report.ts";
+import { UndoCheck } from "../../bulk/undo_check.ts";
+import { clusterPaths, databaseOf, RemoteDatabase } from "../../deno_kv/remote_database.ts";
+import { copy, moveFailure } from "../../deno_kv/copy.ts";
+import { describeKey, type Entry, type Source, type Target } from "../../deno_kv/entry.ts";
+import { openFileSource } from "../../deno_kv/file_source.ts";
+import { isServerUrl } from "../../deno_kv/location.ts";
+import { ServerPaths } from "../../deno_kv/server_paths.ts";
+
+const KEYS_SHOWN = 10;
+
+/** Imports the database at a path or URL. */
+export async function importDatabase(invocation: Invocation, location: string): Promise<ExitCode> {
+  const { flags, context, output } = invocation;
+  if (location === "-") {
+    throw new UsageError("Cannot read a Deno KV database from standard input: Name its file");
+  }
+  const database = databaseOf(invocation);
+  const isDry = flags.has("dry-run");
+  const startedMs = performance.now();
+  using stop = stopSignal(context);
+  const { signal } = stop;
+  await using cluster = new RemoteDatabase(clusterPaths(invocation, database));
+  await using client = connectFor(invocation, { isLong: true });
+  const check = isDry ? null : await UndoCheck.begin(invocation, client);
+  const target: Target = {
+    store: (entries) => output.track(cluster.store(entries)).then(() => check?.onProgress()),
+  };
+  const tally = new ImportTally(isDry ? null : target, countIn(flags, "skip") ?? 0);
+  await using source: Source & (Disposable | AsyncDisposable) = isServerUrl(location)
+    ? new RemoteDatabase(new ServerPaths(invocation, { url: location, signal }))
+    : await openFileSource(location);
+  try {
+    await copy(source, { target: tally, stderr: context.stderr, signal });
+  } catch (error) {
+    throw moveFailure(error, isDry ? "nothing was stored" : describeStop(tally));
+  }
+  const { stored, expired, firstKeys } = tally;
+  const { queued = 0 } = source;
+  const elapsedMs = Math.round(performance.now() - startedMs);
+  const what = `${counted(stored, "key")} in database ${database}`;
+  const summary = [
+    isDry ? `would store ${what}` : `stored ${what} in ${describeSeconds(elapsedMs)}`,
+    ...expired > 0 ? [`skipped ${counted(expired, "expired key")}`] : [],
+    ...queued > 0 ? [`left ${counted(queued, "queue message")} behind`] : [],
+  ].join("; ");
+  await output.result({
+    json: {
+      [isDry ? "count" : "stored"]: stored,
+      expired,
+      queued,
+      database,
+      format: "deno-kv",
+      elapsedMs,
+      ...stored > 0 ? await check?.conclude() : {},
+    },
+    text: [...isDry ? firstKeys : [], summary].join("\n"),
+  });
+  if (isServerUrl(location) && !tally.hasExpiry) {
+    await output.note("the server does not report expiry times; import its file to keep them");
+  }
+  return EXIT.ok;
+}
+
+/** Passes on the entries that are neither skipped nor expired, and counts them. */
+class ImportTally implements Target, ImportCounts {
+  /** The number of entries that are stored, skipped or expired. */
+  done = 0;
+  stored = 0;
+  unknown = 0;
+  expired = 0;
+  hasExpiry = false;
+  readonly firstKeys: string[] = [];
+  readonly #target: Target | null;
+  readonly #skip: number;
+
+  /** @param target Null for a dry run. */
+  constructor(target: Target | null, skip: number) {
+    this.#target = target;
+    this.#skip = skip;
+  }
+
+  async store(batch: readonly Entry[]): Promise<void> {
+    const wanted = batch.slice(Math.max(0, this.#skip - this.done));
+    const live = wanted.filter(({ expireAtMs }) => expireAtMs === 0 || expireAtMs > Date.now());
+    try {
+      if (live.length > 0) await this.#target?.store(live);
+    } catch (error) {
+      if (isInDoubt(error)) this.unknown += live.length;
+      throw error;
+    }
+    this.done += batch.length;
+    this.stored += live.length;
+    this.expired += wanted.length - live.length;
+    this.hasExpiry ||= batch.some(({ expireAtMs }) => expireAtMs > 0);
+    this.firstKeys.push(...live.slice(0, KEYS_SHOWN - this.firstKeys.length).map(describeKey));
+  }
+}

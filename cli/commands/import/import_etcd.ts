@@ -1,0 +1,118 @@
+// Imports a running etcd, and lets the revisions of the cluster continue above its own.
+
+import { KvError } from "@raftkv/client";
+import type { Invocation } from "../../command.ts";
+import { connectFor } from "../../connect/connection.ts";
+import { EXIT, type ExitCode } from "../../exit_code.ts";
+import { UsageError } from "../../failures.ts";
+import { counted, countIn, describeSeconds, durationMsIn } from "../../parse/units.ts";
+import { stopSignal } from "../../stop_signal.ts";
+import { ProgressBar } from "../../terminal/progress.ts";
+import { moveFailure } from "../../deno_kv/copy.ts";
+import { TIMEOUT_MS_DEFAULT } from "../../deno_kv/remote_database.ts";
+import { describeStop } from "./stop_report.ts";
+import type { CallLimits } from "../../etcd/calls.ts";
+import { EtcdCopy } from "./etcd_copy.ts";
+import { EtcdSource } from "../../etcd/source.ts";
+import { UndoCheck } from "../../bulk/undo_check.ts";
+import { describeKey, EtcdTarget } from "../../etcd/target.ts";
+
+const KEYS_SHOWN = 10;
+
+/** Imports the etcd at a URL. */
+export async function importEtcd(invocation: Invocation, url: string): Promise<ExitCode> {
+  const { flags, context } = invocation;
+  if (flags.get("database") !== undefined) {
+    throw new UsageError(`Cannot use --database: "${url}" is not a Deno KV database`);
+  }
+  using stop = stopSignal(context);
+  const timeoutMs = durationMsIn(flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
+  const limits = { timeoutMs, signal: stop.signal };
+  using source = new EtcdSource(invocation, { url, ...limits });
+  if (flags.has("dry-run")) {
+    await show(invocation, source).catch((error) => {
+      throw moveFailure(error, "nothing was stored");
+    });
+  } else await store(invocation, { source, limits });
+  return EXIT.ok;
+}
+
+async function store(
+  invocation: Invocation,
+  { source, limits }: { readonly source: EtcdSource; readonly limits: CallLimits },
+): Promise<void> {
+  const { flags, context, output } = invocation;
+  const skip = countIn(flags, "skip") ?? 0;
+  await using client = connectFor(invocation, { isLong: true });
+  using target = new EtcdTarget(invocation, limits);
+  const bar = new ProgressBar(context.stderr);
+  const startedMs = performance.now();
+  const elapsedMs = () => Math.round(performance.now() - startedMs);
+  let first = { revision: 0, count: 0 };
+  let last = { revision: 0 };
+  const copy: EtcdCopy = new EtcdCopy(source, {
+    target,
+    onStored() {
+      const { stored: count, expired } = copy;
+      const bytes = skip + count + expired;
+      bar.paint({ count, bytes, bytesTotal: first.count, elapsedMs: elapsedMs() });
+    },
+  });
+  try {
+    first = await source.head();
+    const check = await UndoCheck.begin(invocation, client);
+    const subject = "An import from etcd compacts the history.";
+    await check.agree("compacts", { subject, signal: limits.signal });
+    await output.track(client.raiseRevision(first.revision + 1, limits)).catch(explainHistory);
+    await copy.run(first.revision, skip);
+    last = await source.head();
+    // A client that resumes at a revision of etcd finds it compacted, and reads again.
+    if (target.revision > 0) await client.compact(target.revision, limits).catch(ignoreCompacted);
+  } catch (error) {
+    throw moveFailure(error, describeStop(copy));
+  } finally {
+    await bar.clear();
+  }
+  const { stored, leases, expired } = copy;
+  const { revision } = first;
+  const missed = last.revision - first.revision;
+  await output.result({
+    json: { stored, leases, expired, revision, missed, format: "etcd", elapsedMs: elapsedMs() },
+    text: `stored ${counted(stored, "key")} and ${counted(leases, "lease")} of etcd's revision ` +
+      `${revision} in ${describeSeconds(elapsedMs())}` +
+      (expired > 0 ? `; skipped ${counted(expired, "key")} whose lease has ended` : ""),
+  });
+  if (missed > 0) {
+    await output.note(
+      `etcd has ${counted(missed, "newer revision")}: those changes are not imported`,
+    );
+  }
+}
+
+function explainHistory(error: unknown): never {
+  if (!(error instanceof KvError) || error.code !== "range_too_large") throw error;
+  throw new KvError("The cluster has too much history: run raftkv compact first", error);
+}
+
+function ignoreCompacted(error: unknown): void {
+  if (!(error instanceof KvError) || error.code !== "compacted") throw error;
+}
+
+async function show({ output }: Invocation, source: EtcdSource): Promise<void> {
+  const { revision, count } = await source.head();
+  const firstKeys: string[] = [];
+  const leases = new Set<number | bigint>();
+  for await (const pair of source.pairs(revision)) {
+    if (firstKeys.length < KEYS_SHOWN) firstKeys.push(describeKey(pair));
+    if (pair.lease !== 0) leases.add(pair.lease);
+  }
+  const what = `${counted(count, "key")} and ${counted(leases.size, "lease")}`;
+  await output.result({
+    json: { count, leases: leases.size, revision, format: "etcd" },
+    text: [
+      ...firstKeys,
+      ...count > KEYS_SHOWN ? ["…"] : [],
+      `would store ${what} of etcd's revision ${revision}`,
+    ].join("\n"),
+  });
+}

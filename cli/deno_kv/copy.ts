@@ -1,0 +1,74 @@
+// Copies entries in batches, and shows the progress.
+
+import { KvError } from "@raftkv/client";
+import { setImmediate } from "node:timers/promises";
+import type { Sink } from "../context.ts";
+import { ProgressBar } from "../terminal/progress.ts";
+import type { Entry, Source, Target } from "./entry.ts";
+import { clauseOf, CommandFailure } from "../failures.ts";
+
+/** The limits of a write that every server of KV Connect accepts. */
+const BATCH = { entriesMax: 500, bytesMax: 80_000 };
+
+/** The destination of a copy, and its control. */
+export interface CopyOptions {
+  readonly target: Target;
+  /** Receives the progress. */
+  readonly stderr: Sink;
+  /** Ends the copy after the current batch. */
+  readonly signal: AbortSignal;
+}
+
+/** Copies all entries in order, and returns their number. */
+export async function copy(
+  source: Source,
+  { target, stderr, signal }: CopyOptions,
+): Promise<number> {
+  const bar = new ProgressBar(stderr);
+  const startedMs = performance.now();
+  let count = 0;
+  try {
+    for await (const batch of batchesOf(source)) {
+      // A file is read without a wait, in which Ctrl-C could arrive.
+      await setImmediate();
+      signal.throwIfAborted();
+      await target.store(batch);
+      count += batch.length;
+      bar.paint({
+        count,
+        bytes: count,
+        bytesTotal: source.size,
+        elapsedMs: performance.now() - startedMs,
+      });
+    }
+    return count;
+  } finally {
+    await bar.clear();
+  }
+}
+
+async function* batchesOf(source: Source): AsyncGenerator<Entry[]> {
+  let batch: Entry[] = [];
+  let bytes = 0;
+  for await (const entry of source.entries()) {
+    const size = entry.key.length + entry.value.length;
+    if (batch.length === BATCH.entriesMax || (bytes > 0 && bytes + size > BATCH.bytesMax)) {
+      yield batch;
+      batch = [];
+      bytes = 0;
+    }
+    batch.push(entry);
+    bytes += size;
+  }
+  if (batch.length > 0) yield batch;
+}
+
+/** Returns an error with the same code and outcome, whose message ends with the state of the move. */
+export function moveFailure(error: unknown, state: string): Error {
+  if (error instanceof DOMException && error.name === "AbortError") {
+    return new CommandFailure(`Stopped; ${state}`, { code: "interrupted" });
+  }
+  const message = `${clauseOf(error)}; ${state}`;
+  if (error instanceof KvError) return new KvError(message, error);
+  return error instanceof CommandFailure ? new CommandFailure(message, error) : new Error(message);
+}

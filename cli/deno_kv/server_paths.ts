@@ -1,0 +1,118 @@
+// Connects to any server of KV Connect, in version 2 or 3. It never sends the cluster's credentials.
+
+import { DirectConnections } from "../connect/client_transport.ts";
+import type { Invocation } from "../command.ts";
+import { credentialsOf } from "../connect/credentials.ts";
+import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
+import { printable, shortened } from "../terminal/printable.ts";
+import { durationMsIn } from "../parse/units.ts";
+import { type DataPaths, TIMEOUT_MS_DEFAULT } from "./remote_database.ts";
+
+/** The time before its expiry at which the result of a metadata exchange is renewed. */
+const RENEWAL_MS = 60_000;
+const REASON_COLUMNS_MAX = 200;
+
+/** The result of a metadata exchange. */
+interface Access {
+  readonly endpoint: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly expiresAtMs: number;
+}
+
+/** The data paths of the database at a URL, with the token in `DENO_KV_ACCESS_TOKEN`. */
+export class ServerPaths implements DataPaths {
+  readonly #url: string;
+  readonly #token: string;
+  readonly #timeoutMs: number;
+  readonly #signal: AbortSignal;
+  readonly #connections: DirectConnections;
+  #access: Access | undefined;
+
+  /** @throws {UsageError} if the URL is none, or there is no token */
+  constructor(invocation: Invocation, { url, signal }: { url: string; signal: AbortSignal }) {
+    if (!URL.canParse(url)) throw new UsageError(`Cannot use "${url}": It is not a URL`);
+    this.#url = url;
+    this.#token = invocation.context.env("DENO_KV_ACCESS_TOKEN")?.trim() ?? "";
+    if (this.#token === "") {
+      throw new UsageError(`Cannot use the Deno KV server at ${url}: Set DENO_KV_ACCESS_TOKEN`);
+    }
+    this.#timeoutMs = durationMsIn(invocation.flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
+    this.#signal = signal;
+    const ca = credentialsOf(invocation).tls?.ca;
+    this.#connections = new DirectConnections(ca === undefined ? undefined : { ca });
+  }
+
+  read(message: Uint8Array): Promise<Uint8Array> {
+    return this.#call("snapshot_read", message);
+  }
+
+  write(message: Uint8Array): Promise<Uint8Array> {
+    return this.#call("atomic_write", message);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return Promise.resolve(this.#connections.close());
+  }
+
+  async #call(path: string, message: Uint8Array): Promise<Uint8Array> {
+    if (this.#access === undefined || this.#access.expiresAtMs < Date.now() + RENEWAL_MS) {
+      this.#access = await this.#exchangeMetadata();
+    }
+    const { endpoint, headers } = this.#access;
+    return await this.#post(`${endpoint}/${path}`, { headers, body: message as BodyInit });
+  }
+
+  async #exchangeMetadata(): Promise<Access> {
+    const body = await this.#post(this.#url, {
+      headers: { "authorization": `Bearer ${this.#token}`, "content-type": "application/json" },
+      body: JSON.stringify({ supportedVersions: [2, 3] }),
+    });
+    try {
+      const { version, databaseId, endpoints, token, expiresAt } = JSON.parse(
+        new TextDecoder().decode(body),
+      );
+      const { url } = endpoints.find((each: { consistency: string }) =>
+        each.consistency === "strong"
+      );
+      const headers = {
+        "authorization": `Bearer ${token}`,
+        "content-type": "application/x-protobuf",
+        "x-denokv-version": `${version}`,
+        "x-denokv-database-id": databaseId,
+      };
+      return {
+        endpoint: new URL(url, this.#url).href.replace(/\/$/, ""),
+        headers,
+        expiresAtMs: Date.parse(expiresAt),
+      };
+    } catch {
+      throw this.#failure("Its response does not follow the KV Connect protocol");
+    }
+  }
+
+  async #post(url: string, init: RequestInit): Promise<Uint8Array> {
+    const signal = AbortSignal.any([this.#signal, AbortSignal.timeout(this.#timeoutMs)]);
+    try {
+      const response = await fetch(url, {
+        ...init,
+        ...this.#connections.to(url),
+        method: "POST",
+        signal,
+      });
+      if (response.ok) return await response.bytes();
+      const reason = shortened(printable((await response.text()).trim()), REASON_COLUMNS_MAX);
+      const advice = response.status === 401 ? " (check DENO_KV_ACCESS_TOKEN)" : "";
+      throw new Error(`HTTP ${response.status}: ${reason}${advice}`);
+    } catch (error) {
+      this.#signal.throwIfAborted();
+      throw this.#failure(
+        reasonOf((error as Error).cause ?? error).replace(/^.*client error \(\w+\): /s, ""),
+      );
+    }
+  }
+
+  #failure(reason: string): CommandFailure {
+    const message = `Cannot use the Deno KV server at ${this.#url}: ${reason}`;
+    return new CommandFailure(message, { code: "server_failed" });
+  }
+}

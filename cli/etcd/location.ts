@@ -1,0 +1,41 @@
+// Recognizes a running etcd on a command line.
+
+import type { Flag, Invocation } from "../command.ts";
+import { DirectConnections } from "../connect/client_transport.ts";
+import { timeoutMsOf } from "../connect/connection.ts";
+
+/** The flags with the credentials for etcd. The global ones are for the cluster. */
+export const ETCD_FLAGS: readonly Flag[] = [
+  {
+    name: "user",
+    value: "NAME[:PASSWORD]",
+    summary: "user of etcd (default password: RAFTKV_ETCD_PASSWORD)",
+  },
+  { name: "etcd-cacert", value: "FILE", summary: "CA certificate of etcd" },
+  { name: "etcd-cert", value: "FILE", summary: "client certificate for etcd" },
+  { name: "etcd-key", value: "FILE", summary: "its private key" },
+];
+
+/** Returns the first flag for etcd on a command line, or undefined. */
+export function etcdFlagIn({ flags }: Invocation): string | undefined {
+  return ETCD_FLAGS.find(({ name }) => flags.get(name) !== undefined)?.name;
+}
+
+/** Whether a URL names etcd, not a server of Deno KV. It asks the server if the command line does not tell. */
+export async function isEtcdServer(invocation: Invocation, url: string): Promise<boolean> {
+  if (etcdFlagIn(invocation) !== undefined) return true;
+  if (URL.parse(url)?.pathname !== "/" || invocation.flags.get("database") !== undefined) {
+    return false;
+  }
+  const connections = new DirectConnections(undefined);
+  try {
+    const signal = AbortSignal.timeout(timeoutMsOf(invocation));
+    const response = await fetch(new URL("/version", url), { ...connections.to(url), signal });
+    // A node of RaftKV answers like etcd, but its values would lose their types on this way.
+    return (await response.text()).includes('"etcdserver"') && !response.headers.has("raftkv-node");
+  } catch {
+    return (invocation.context.env("DENO_KV_ACCESS_TOKEN") ?? "") === "";
+  } finally {
+    connections.close();
+  }
+}

@@ -1,0 +1,117 @@
+// Writes keys and leases through the cluster's etcd API, which has the limits and the lease ids of etcd.
+
+import { setTimeout as delay } from "node:timers/promises";
+import { escapeBytes, toBinaryString } from "@raftkv/core/codec";
+import { EtcdClient, type EtcdPair } from "@raftkv/server/etcd-client";
+import type { Invocation } from "../command.ts";
+import { endpointsOf } from "../connect/connection.ts";
+import { credentialsOf } from "../connect/credentials.ts";
+import { EXIT } from "../exit_code.ts";
+import { CommandFailure, isInDoubt, reasonOf } from "../failures.ts";
+import { printable, shortened } from "../terminal/printable.ts";
+import { type CallLimits, hasStatus } from "./calls.ts";
+
+const RETRY_MS = 100;
+const KEY_COLUMNS_MAX = 100;
+
+/** The nodes that the command line names. */
+export class EtcdTarget implements Disposable {
+  /** The revision of the last write; 0 before the first. */
+  revision = 0;
+  readonly #clients: readonly EtcdClient[];
+  readonly #limits: CallLimits;
+  #current = 0;
+
+  constructor(invocation: Invocation, limits: CallLimits) {
+    // Ctrl-C ends no write that is in flight: its outcome would be unknown.
+    const options = {
+      ...credentialsOf(invocation),
+      ...limits,
+      signal: new AbortController().signal,
+    };
+    this.#clients = endpointsOf(invocation).map((url) => new EtcdClient(url, options));
+    this.#limits = limits;
+  }
+
+  /** Stores keys at one revision. Returns false if their lease has ended. */
+  async put(pairs: readonly EtcdPair[]): Promise<boolean> {
+    let isUnknown = false;
+    try {
+      const revision = await this.#call((client) =>
+        client.put(pairs).catch((error) => {
+          isUnknown ||= mayBeApplied(error);
+          throw error;
+        })
+      );
+      this.revision = Math.max(this.revision, revision);
+      return true;
+    } catch (error) {
+      if (hasStatus(error, "notFound")) return false;
+      if (!isUnknown) throw commandFailureOf(error);
+      // Neither a refused retry nor Ctrl-C says what became of an earlier attempt.
+      const isStopped = error === this.#limits.signal.reason;
+      throw new CommandFailure(isStopped ? "Stopped" : printable(reasonOf(error)), {
+        code: isStopped ? "interrupted" : "server_failed",
+        exitCode: EXIT.unknown,
+      });
+    }
+  }
+
+  /** Creates a lease, unless an earlier attempt or import has. */
+  async grant(id: EtcdPair["lease"], seconds: number): Promise<void> {
+    try {
+      await this.#call((client) =>
+        client.grant(id, seconds).catch(async (error) => {
+          if (!hasStatus(error, "failedPrecondition")) throw error;
+          if ((await client.grantedSeconds(id) ?? seconds) !== seconds) throw error;
+        })
+      );
+    } catch (error) {
+      throw commandFailureOf(error, `Cannot grant lease ${id.toString(16)}: `);
+    }
+  }
+
+  [Symbol.dispose](): void {
+    for (const client of this.#clients) client[Symbol.dispose]();
+  }
+
+  /** Tries the nodes in turn. A write that takes effect twice stores the same again. */
+  async #call<T>(call: (client: EtcdClient) => Promise<T>): Promise<T> {
+    const { timeoutMs, signal } = this.#limits;
+    const deadlineMs = performance.now() + timeoutMs;
+    for (let attempt = 1;; attempt++) {
+      signal.throwIfAborted();
+      const current = this.#current;
+      try {
+        return await call(this.#clients[current]!);
+      } catch (error) {
+        const isTransient = hasStatus(error, "unavailable") ||
+          reasonOf(error).endsWith("too many requests");
+        const isOver = attempt >= this.#clients.length && performance.now() > deadlineMs;
+        if (!isTransient || isOver) throw error;
+        this.#current = (current + 1) % this.#clients.length;
+        await delay(RETRY_MS);
+      }
+    }
+  }
+}
+
+/** Returns the beginning of a key, for people. */
+export function describeKey({ key }: EtcdPair): string {
+  return shortened(printable(escapeBytes(toBinaryString(key))), KEY_COLUMNS_MAX);
+}
+
+/** Returns the failure of the command, with what was tried before the reason. */
+export function commandFailureOf(error: unknown, what = ""): unknown {
+  if (error instanceof DOMException) return error;
+  return new CommandFailure(what + printable(reasonOf(error)), {
+    code: error instanceof CommandFailure ? error.code : "server_failed",
+    exitCode: mayBeApplied(error) ? EXIT.unknown : EXIT.failed,
+  });
+}
+
+/** A call without a response has the same status as one that never got a connection. */
+function mayBeApplied(error: unknown): boolean {
+  return isInDoubt(error) || hasStatus(error, "internal") ||
+    (hasStatus(error, "unavailable") && !reasonOf(error).includes("ECONNREFUSED"));
+}

@@ -1,0 +1,83 @@
+// `.env` files: a name and a text in each line. Refuses lines that programs read in different ways.
+
+import { BadLine } from "../failures.ts";
+import { LineCounter, type Pair, textValue } from "./pair.ts";
+
+/** A name and the equals sign. */
+const NAME = /(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*/y;
+/** A value in quotes, and the rest of its line. */
+const QUOTED = /(?:"((?:\\[^]|[^"\\])*)"|'([^']*)'|`([^`]*)`)(?:[ \t]+(?:#[^\r\n]*)?)?(?=\r|\n|$)/y;
+const PLAIN = /[^\r\n]*/y;
+const BETWEEN = /(?:\s|#[^\r\n]*(?:[\r\n]|$))*/y;
+/** Escape sequences between double quotes. */
+const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
+
+/** Whether the first line that is not a comment sets a variable. */
+export function isLikeEnv(text: string): boolean {
+  const start = match(BETWEEN, text, 0)?.[0].length ?? 0;
+  return match(NAME, text, start) !== null;
+}
+
+/**
+ * Reads the pairs of a `.env` file.
+ *
+ * @throws {BadLine} if a line is wrong, or programs read it in different ways
+ */
+export function readEnv(text: string): readonly Pair[] {
+  const pairs: Pair[] = [];
+  const lines = new LineCounter(text);
+  let at = match(BETWEEN, text, 0)?.[0].length ?? 0;
+  while (at < text.length) {
+    const line = lines.lineAt(at);
+    const [start, key = ""] = match(NAME, text, at) ?? [];
+    if (start === undefined) throw new BadLine(line, "The line is not of the form NAME=VALUE");
+    at += start.length;
+    const isQuoted = /["'`]/.test(text.charAt(at));
+    const found = match(isQuoted ? QUOTED : PLAIN, text, at);
+    if (found === null) throw new BadLine(line, "The closing quote is missing, or text follows it");
+    const value = isQuoted
+      ? unquoted(found, line)
+      : plainValue(start.slice(start.indexOf("=") + 1) + found[0], line);
+    pairs.push({ key, value: textValue(value), line });
+    at += found[0].length;
+    at += match(BETWEEN, text, at)?.[0].length ?? 0;
+  }
+  return pairs;
+}
+
+function unquoted([, value, ...asIs]: RegExpExecArray, line: number): string {
+  if (value === undefined) return asIs.join("");
+  checkVariables(value, line);
+  return value.replace(
+    /\\([^])/g,
+    (both, next) => ESCAPES[next] ?? (/["\\$]/.test(next) ? next : both),
+  );
+}
+
+/** Reads the unquoted text after the equals sign. */
+function plainValue(text: string, line: number): string {
+  const [comment = ""] = /[ \t]#.*/s.exec(text) ?? [];
+  const value = text.slice(0, text.length - comment.length).trim();
+  // As in `COLOR = #ff0000`, `JSON={"a": "b #c"}` and `A=b\ #c`.
+  const mayContinue = value === ""
+    ? /^.#[^\s#]/.test(comment)
+    : value.endsWith("\\") || ['"', "'"].some((quote) => value.split(quote).length % 2 === 0);
+  if (value.includes("#") || (comment !== "" && mayContinue)) {
+    throw new BadLine(line, "The # may be a comment or part of the value: put the value in quotes");
+  }
+  checkVariables(value, line);
+  return value;
+}
+
+/** Refuses references to variables, which only some programs replace. */
+function checkVariables(value: string, line: number): void {
+  if (!/(?<!\\)\$[\w{]/.test(value)) return;
+  const advice = "put the value in single quotes to store it as it is, or write what it stands for";
+  // It may also be a part of a password, so the message does not quote it.
+  throw new BadLine(line, `A $ may refer to a variable: ${advice}`);
+}
+
+function match(pattern: RegExp, text: string, at: number): RegExpExecArray | null {
+  pattern.lastIndex = at;
+  return pattern.exec(text);
+}

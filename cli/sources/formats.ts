@@ -1,0 +1,93 @@
+// The formats of an import, and the detection of the format of a text.
+
+import { hasCsvHeader, isLikeCsv, readCsv } from "./csv.ts";
+import { isLikeEnv, readEnv } from "./env.ts";
+import { readEtcdSimple } from "./etcd_simple.ts";
+import { readJson } from "./json_text.ts";
+import { BadLine } from "../failures.ts";
+import type { Format, Pairs } from "./pair.ts";
+import { readProperties } from "./properties.ts";
+import { isLikeRedis, readRedis } from "./redis.ts";
+
+/** The pairs of a text, and its format. */
+export interface ReadText extends Pairs {
+  readonly format: Format;
+}
+
+/**
+ * Reads a whole text.
+ *
+ * @param format The format; detected if not given.
+ * @throws {BadLine} if it has another format, or the format is not clear
+ */
+export function readText(text: string, format?: Exclude<Format, "yaml">): ReadText {
+  if (format === undefined && isLikeIni(text)) {
+    const advice = "write each line as SECTION.NAME=VALUE, and remove the [SECTION] lines";
+    throw new BadLine(1, `INI and TOML are not supported: ${advice}`);
+  }
+  if (format === undefined && isLikeJson(text)) return readJson(text);
+  const known = format ?? formatOf(text);
+  switch (known) {
+    case "csv":
+      return { format: known, ...readCsv(text) };
+    case "env":
+      return {
+        format: known,
+        pairs: readEnv(text),
+        warning: format ? undefined : javaWarning(text),
+      };
+    case "properties":
+      return { format: known, ...readProperties(text) };
+    case "redis":
+      return { format: known, pairs: readRedis(text) };
+    case "etcd-simple":
+      return { format: known, ...readEtcdSimple(text) };
+    default:
+      return readJson(text, known);
+  }
+}
+
+/** Whether a text begins as an object or array does, or is blank. */
+export function isLikeJson(text: string): boolean {
+  return /^\s*(?:[{[]|$)/.test(text);
+}
+
+/** Whether the first line that is not a comment begins a section. */
+function isLikeIni(text: string): boolean {
+  const lines = text.split("\n", INI_LINES_MAX).map((line) => line.trim());
+  const first = lines.find((line) => /^[^#;]/.test(line)) ?? "";
+  return /^\[[a-z_][\w .:"/-]*\]$/i.test(first);
+}
+
+/** The lines in which the first section is looked for. */
+const INI_LINES_MAX = 1_000;
+
+/** Only its name tells a `.properties` file from a `.env` file, and a pipe has none. */
+function javaWarning(text: string): string | undefined {
+  if (!/\\(?:[:=]|u[\da-fA-F]{4})/.test(text)) return undefined;
+  return "escapes such as \\: and \\u00e9 stay as they are; for a file of Java, add --format properties";
+}
+
+const YAML = /^\s*(?:#[^\n]*\n\s*)*(?:---|%YAML|- |["']?[\w./-]+["']?:(?:\s|$))/;
+
+/** Detects the format of a text that is not JSON. */
+function formatOf(text: string): Exclude<Format, "yaml"> {
+  if (/^\s*\/[/*]/.test(text) && /^[ \t]*[{[]/m.test(text) && !isLikeEnv(text)) {
+    throw new BadLine(1, "Invalid JSON: comments are not allowed");
+  }
+  if (isLikeRedis(text)) {
+    throw new BadLine(
+      1,
+      "This looks like output of redis-cli: if keys and values alternate, add --format redis",
+    );
+  }
+  if (/^sep=.\r?\n/.test(text)) return "csv";
+  if (isLikeEnv(text)) return "env";
+  if (hasCsvHeader(text)) return "csv";
+  if (YAML.test(text)) {
+    throw new BadLine(1, "This looks like YAML: add --format yaml");
+  }
+  if (isLikeCsv(text)) return "csv";
+  const advice = "specify --format, or export from etcdctl with -w json";
+  throw new BadLine(1, `The format is not known: ${advice}`);
+}

@@ -1,0 +1,196 @@
+// The input of an import. Lines of JSON objects are read one by one. Any other format is read as a
+// whole, so that nothing is stored if it has an error.
+
+import { concatBytes } from "@raftkv/core/bytes";
+import { decodeText, utf16Of } from "../parse/text_encoding.ts";
+import { LINE_BYTES_MAX, readLines } from "./lines.ts";
+import { isLikeJson, type ReadText, readText } from "./formats.ts";
+import { fieldsOf, pairOf, type Writer, writerOf } from "./json_pairs.ts";
+import { BadLine } from "../failures.ts";
+import { BadPair, type Format, isYamlName, type Pair, type Pairs, textValue } from "./pair.ts";
+import { decodeProperties } from "./properties.ts";
+
+/** A pair, and its position in the input. */
+export interface PlacedPair {
+  readonly pair: Pair;
+  /** In bytes, or in pairs of an input that was read as a whole. */
+  readonly place: number;
+}
+
+/** An input with its format. */
+export interface Input extends Pick<Pairs, "notes" | "warning"> {
+  readonly format: Format;
+  readonly pairs: AsyncIterable<PlacedPair> | Iterable<PlacedPair>;
+  /** The position of its end; undefined if it is not known, as for standard input. */
+  readonly end: number | undefined;
+}
+
+/** The largest text that is read as a whole; a string of the runtime may be twice as long. */
+const TEXT_BYTES_MAX = 268_435_456;
+
+/** The known facts of an input, and the user's choices. */
+export interface InputOptions {
+  readonly path?: string;
+  readonly format?: Format | undefined;
+  readonly sizeBytes?: number | undefined;
+  /** The text to put before each key. */
+  readonly prefix?: string;
+  /** The number of pairs that the caller passes over. Their lines may be wrong. */
+  readonly skip?: number;
+}
+
+/**
+ * Detects the format of an input.
+ *
+ * @throws {BadLine} if the format is unknown, or the input is wrong
+ */
+export async function openInput(
+  stream: ReadableStream<Uint8Array>,
+  { format, path = "", sizeBytes, prefix = "", skip = 0 }: InputOptions = {},
+): Promise<Input> {
+  const chunks = stream[Symbol.asyncIterator]();
+  const head = await readHead(chunks);
+  const writer = writerOfLines(head, format);
+  if (writer !== null) {
+    return {
+      format: writer,
+      pairs: pairsIn(rest(head, chunks), { writer, prefix, skip }),
+      end: sizeBytes,
+    };
+  }
+  const start = new TextDecoder().decode(head);
+  if (start.startsWith(BACKUP_START)) {
+    throw new BadLine(
+      1,
+      "This is a backup: raftkv rollback PREFIX --from FILE brings back its keys, and " +
+        "raftkv snapshot restore the whole store",
+    );
+  }
+  // A template may begin with {{.
+  const isProperties = /\.properties$/i.test(path) &&
+    (!isLikeJson(start) || /^\s*\{\{/.test(start));
+  const bytes = await readAll(head, chunks);
+  const read = format === undefined && isYamlName(path)
+    ? await readYamlFile(bytes)
+    : await readWhole(bytes, format ?? (isProperties ? "properties" : undefined));
+  const pairs = read.pairs.map((pair, index) => ({ pair: under(prefix, pair), place: index + 1 }));
+  return { ...read, pairs, end: pairs.length };
+}
+
+/** The first bytes of a file of `raftkv snapshot save`. */
+const BACKUP_START = "RaftKVbk";
+
+async function readWhole(bytes: Uint8Array, format: Format | undefined): Promise<ReadText> {
+  if (format === "yaml") {
+    const { readYaml } = await import("./yaml.ts");
+    return { format, pairs: readYaml(decodeText(bytes)) };
+  }
+  if (format !== "properties") return readText(decodeText(bytes), format);
+  const { text, ...decoding } = decodeProperties(bytes);
+  return { ...readText(text, format), ...decoding };
+}
+
+/** Reads a file whose name says YAML. Scripts may rely on another format that is detected in it. */
+async function readYamlFile(bytes: Uint8Array): Promise<ReadText> {
+  const text = decodeText(bytes);
+  try {
+    const read = readText(text);
+    if (isLikeJson(text)) return read;
+    return { ...read, warning: `this is read as ${read.format}; for YAML, add --format yaml` };
+  } catch (error) {
+    if (!(error instanceof BadLine)) throw error;
+    return await readWhole(bytes, "yaml");
+  }
+}
+
+function under(prefix: string, pair: Pair): Pair {
+  // An empty key stays an error.
+  return prefix === "" || pair.key === "" ? pair : { ...pair, key: prefix + pair.key };
+}
+
+async function* pairsIn(
+  chunks: AsyncIterable<Uint8Array>,
+  { writer, prefix, skip }: { writer: Writer; prefix: string; skip: number },
+): AsyncGenerator<PlacedPair> {
+  let read = 0;
+  for await (const { text, number: line, endBytes } of readLines(chunks)) {
+    const pair = read++ < skip
+      ? { key: "", value: textValue(""), line }
+      : pairOfLine(text, { writer, line });
+    yield { pair: under(prefix, pair), place: endBytes };
+  }
+}
+
+function pairOfLine(text: string, { writer, line }: { writer: Writer; line: number }): Pair {
+  try {
+    return pairOf(fieldsOf(text, line), { writer, line });
+  } catch (error) {
+    throw error instanceof BadLine ? new BadPair(error.line, error.message) : error;
+  }
+}
+
+/** Returns the writer of an input with one object a line; null for any other input. */
+function writerOfLines(head: Uint8Array, format: Format | undefined): Writer | null {
+  if (utf16Of(head) !== undefined) return null;
+  const [line = ""] = new TextDecoder().decode(head).trimStart().split("\n", 1);
+  try {
+    const fields = fieldsOf(line, 1);
+    if (!fields.has("key") && !fields.has("Key")) return null;
+    const writer = format ?? writerOf(fields);
+    return writer === "raftkv" || writer === "etcd" || writer === "consul" ? writer : null;
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * Reads up to the end of the first line that is not blank, or up to the greatest length of a line.
+ */
+async function readHead(chunks: AsyncIterator<Uint8Array>): Promise<Uint8Array> {
+  let head = new Uint8Array();
+  while (head.length < LINE_BYTES_MAX && !hasLine(head)) {
+    const { done, value } = await chunks.next();
+    if (done === true) break;
+    head = concatBytes([head, value]);
+  }
+  return head;
+}
+
+function hasLine(bytes: Uint8Array): boolean {
+  const start = bytes.findIndex((byte) => byte > SPACE);
+  return start >= 0 && bytes.includes(LINE_FEED, start);
+}
+
+const SPACE = 0x20;
+const LINE_FEED = 0x0a;
+
+async function readAll(
+  head: Uint8Array,
+  chunks: AsyncIterator<Uint8Array>,
+): Promise<Uint8Array> {
+  const all: Uint8Array[] = [];
+  let length = 0;
+  for await (const chunk of rest(head, chunks)) {
+    all.push(chunk);
+    length += chunk.length;
+    if (length > TEXT_BYTES_MAX) {
+      throw new BadLine(
+        1,
+        "The file is larger than 256 MiB: write one JSON object per line, as jq -c does",
+      );
+    }
+  }
+  return concatBytes(all);
+}
+
+async function* rest(
+  head: Uint8Array,
+  chunks: AsyncIterator<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  yield head;
+  for (;;) {
+    const { done, value } = await chunks.next();
+    if (done === true) return;
+    yield value;
+  }
+}

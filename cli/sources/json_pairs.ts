@@ -1,0 +1,128 @@
+// Reads pairs from JSON objects of RaftKV, etcd and Consul.
+
+import { RawValue } from "@raftkv/client";
+import { checkJson } from "../parse/json_check.ts";
+import { jsonParts } from "@raftkv/core/api/json-scanner";
+import { escapeBytes, toBinaryString } from "@raftkv/core/codec";
+import { BadLine } from "../failures.ts";
+import { bytesValue, type Pair } from "./pair.ts";
+
+/** The program that wrote an object with a key and a value. */
+export type Writer = "raftkv" | "etcd" | "consul";
+
+/** The JSON texts of an object's members, by their names. */
+export type Fields = ReadonlyMap<string, string>;
+
+/**
+ * Reads the members of a JSON object.
+ *
+ * @throws {BadLine} if the text is not an object
+ */
+export function fieldsOf(json: string, line: number): Fields {
+  checkJson(json, line);
+  if (!json.trimStart().startsWith("{")) {
+    throw new BadLine(line, 'The line is not an object of the form {"key": …, "value": …}');
+  }
+  const fields = new Map<string, string>();
+  for (const { name, json: value } of jsonParts(json)) {
+    if (fields.has(name) && /^(?:key|value)$/i.test(name)) {
+      throw new BadLine(line, `The field "${name}" occurs twice`);
+    }
+    fields.set(name, value);
+  }
+  return fields;
+}
+
+/** The flags that Consul stores with a key, also in the form of other programs. */
+const FLAGS = /^(?:"?\d+(?:\.0*)?"?|null)$/;
+
+/**
+ * Detects the writer of an object by its fields. Only Consul writes flags beside a key, and the
+ * value in base64.
+ */
+export function writerOf(fields: Fields): Writer {
+  const isEtcd = fields.has("create_revision") && fields.has("mod_revision");
+  if (isEtcd && bytesIn(fields.get("key")) !== null) return "etcd";
+  const value = consulField(fields, "value");
+  const isConsul = consulField(fields, "key") !== undefined &&
+    FLAGS.test(consulField(fields, "flags") ?? "") &&
+    (value === "null" || bytesIn(value) !== null);
+  return isConsul ? "consul" : "raftkv";
+}
+
+/**
+ * Converts an object into a pair.
+ *
+ * @throws {BadLine} if it is not an object of this writer
+ */
+export function pairOf(
+  fields: Fields,
+  { writer, line }: { readonly writer: Writer; readonly line: number },
+): Pair {
+  switch (writer) {
+    case "raftkv":
+      return ownPair(fields, line);
+    case "etcd": {
+      const key = bytesIn(fields.get("key"));
+      // It leaves out what is empty.
+      const value = bytesIn(fields.get("value") ?? '""');
+      if (key === null || value === null) {
+        throw new BadLine(line, "Expected a base64 key and value of etcd");
+      }
+      const isLeased = !/^"?0?"?$/.test(fields.get("lease") ?? "");
+      return { key: escapeBytes(toBinaryString(key)), value: bytesValue(value), line, isLeased };
+    }
+    case "consul": {
+      const key = textIn(consulField(fields, "key"));
+      const value = consulField(fields, "value");
+      const bytes = value === "null" ? new Uint8Array() : bytesIn(value);
+      if (key === null || bytes === null) {
+        throw new BadLine(line, "Expected a key and a base64 value of Consul");
+      }
+      return { key, value: bytesValue(bytes), line };
+    }
+  }
+}
+
+const NAMES = "if the names are the keys, add --format json";
+
+/** The keys in the queues of locks and elections. */
+const CLAIM = /^raftkv\/(?:locks|elections)\//;
+
+function ownPair(fields: Fields, line: number): Pair {
+  const key = textIn(fields.get("key"));
+  const value = fields.get("value");
+  const encoding = fields.get("encoding");
+  if (key === null) throw new BadLine(line, `The field "key" is missing or not a string; ${NAMES}`);
+  if (value === undefined) throw new BadLine(line, `The field "value" is missing; ${NAMES}`);
+  if (encoding !== undefined && encoding !== '"base64"') {
+    throw new BadLine(line, 'The field "encoding" is not "base64"');
+  }
+  if (encoding !== undefined && bytesIn(value) === null) {
+    throw new BadLine(line, 'The field "value" is not valid base64');
+  }
+  const isLeased = fields.has("lease") || CLAIM.test(key);
+  return { key, value: new RawValue(value, encoding && "base64"), line, isLeased };
+}
+
+/**
+ * Returns a field of Consul: its command writes lower-case names, its HTTP interface upper-case
+ * ones.
+ */
+function consulField(fields: Fields, name: string): string | undefined {
+  return fields.get(name) ?? fields.get(name.charAt(0).toUpperCase() + name.slice(1));
+}
+
+function textIn(json: string | undefined): string | null {
+  return json?.startsWith('"') === true ? JSON.parse(json) : null;
+}
+
+/** Returns the bytes of a base64 string; null for any other JSON. */
+function bytesIn(json: string | undefined): Uint8Array | null {
+  const text = textIn(json);
+  try {
+    return text === null ? null : Uint8Array.fromBase64(text, { lastChunkHandling: "strict" });
+  } catch {
+    return null;
+  }
+}

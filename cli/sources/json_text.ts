@@ -1,0 +1,110 @@
+// Whole texts of JSON: an array of objects, one object over many lines, a response of etcd, or an
+// object whose names are the keys.
+
+import { RawValue } from "@raftkv/client";
+import { checkJson } from "../parse/json_check.ts";
+import { endOfValue, jsonParts, skipSpace } from "@raftkv/core/api/json-scanner";
+import { type Fields, fieldsOf, pairOf, type Writer, writerOf } from "./json_pairs.ts";
+import { BadLine } from "../failures.ts";
+import { LineCounter, type Pair, type Pairs } from "./pair.ts";
+
+/** The pairs of a JSON text. */
+export interface JsonPairs extends Pairs {
+  /** `json` if the names of one object are the keys. */
+  readonly format: Writer | "json";
+}
+
+interface Item {
+  readonly json: string;
+  readonly line: number;
+}
+
+/**
+ * Reads JSON texts one after another, as `jq` writes them, of which most files have one.
+ *
+ * @param format The format; detected by the fields if not given.
+ * @throws {BadLine} if it is not JSON, or has no keys
+ */
+export function readJson(text: string, format?: JsonPairs["format"]): JsonPairs {
+  const texts = [...textsIn(text)];
+  const [first] = texts;
+  if (first === undefined) return { format: format ?? "raftkv", pairs: [] };
+  if (texts.length === 1 && first.json.startsWith("{")) {
+    const fields = fieldsOf(first.json, first.line);
+    if (format === "json" || (format === undefined && areNames(fields))) {
+      return { format: "json", pairs: namedPairs(first) };
+    }
+  }
+  if (format === "json") {
+    const { line } = texts[1] ?? first;
+    throw new BadLine(line, "The file does not hold one object, whose names are the keys");
+  }
+  const items = texts.flatMap(itemsOf);
+  const writer = format ?? writerOfAll(items, first);
+  const pairs = items.map(({ json, line }) => pairOf(fieldsOf(json, line), { writer, line }));
+  const isPartial = writer === "etcd" && hasMore(texts.at(-1)!);
+  return { format: writer, pairs, warning: isPartial ? PARTIAL : undefined };
+}
+
+const PARTIAL = "etcd has more keys than this file: run etcdctl get without --limit";
+
+function hasMore({ json }: Item): boolean {
+  return jsonParts(json).some((part) => part.name === "more" && part.json === "true");
+}
+
+/**
+ * Whether the names of an object are keys; with a field of a pair, it is more likely a wrong pair.
+ */
+function areNames(fields: Fields): boolean {
+  return !["key", "Key", "value"].some((name) => fields.has(name)) && !isEtcdResponse(fields);
+}
+
+function isEtcdResponse(fields: Fields): boolean {
+  return fields.get("header")?.includes('"cluster_id"') === true;
+}
+
+function namedPairs({ json, line }: Item): readonly Pair[] {
+  const lines = new LineCounter(json);
+  return Array.from(jsonParts(json), ({ name, json: value, at }) => ({
+    key: name,
+    value: new RawValue(value),
+    line: line + lines.lineAt(at) - 1,
+  }));
+}
+
+function writerOfAll([first]: readonly Item[], { json }: Item): Writer {
+  if (first !== undefined) return writerOf(fieldsOf(first.json, first.line));
+  return json.startsWith("{") ? "etcd" : "raftkv";
+}
+
+function* textsIn(text: string): Generator<Item> {
+  const lines = new LineCounter(text);
+  for (let at = skipSpace(text, 0); at < text.length;) {
+    const end = endOfValue(text, at);
+    const json = text.slice(at, end);
+    const line = lines.lineAt(at);
+    checkJson(json, line);
+    yield { json, line };
+    at = skipSpace(text, end);
+  }
+}
+
+/** Returns the objects of an array or of a response of etcd, otherwise the text itself. */
+function itemsOf(text: Item): readonly Item[] {
+  if (text.json.startsWith("[")) return elementsOf(text);
+  if (!isEtcdResponse(fieldsOf(text.json, text.line))) return [text];
+  // Without results, etcd leaves out the list.
+  const list = [...jsonParts(text.json)].find(({ name }) => name === "kvs");
+  const lines = new LineCounter(text.json);
+  return list === undefined
+    ? []
+    : elementsOf({ json: list.json, line: text.line + lines.lineAt(list.at) - 1 });
+}
+
+function elementsOf({ json, line }: Item): readonly Item[] {
+  const lines = new LineCounter(json);
+  return Array.from(jsonParts(json), (element) => ({
+    json: element.json,
+    line: line + lines.lineAt(element.at) - 1,
+  }));
+}

@@ -1,0 +1,107 @@
+// The result of reading any format: keys and values, with the line of each.
+
+import { RawValue } from "@raftkv/client";
+import { BadLine, UsageError } from "../failures.ts";
+import { counted } from "../parse/units.ts";
+
+/** The names of the text formats. */
+export const FORMATS = [
+  "raftkv",
+  "json",
+  "etcd",
+  "etcd-simple",
+  "consul",
+  "redis",
+  "csv",
+  "env",
+  "properties",
+  "yaml",
+] as const;
+
+/** The name of a text format. */
+export type Format = typeof FORMATS[number];
+
+/**
+ * Reads the value of `--format`.
+ *
+ * @throws {UsageError} if it is none of the names
+ */
+export function formatAmong<Name extends string>(
+  names: readonly Name[],
+  given: string | undefined,
+): Name | undefined {
+  const format = names.find((each) => each === given);
+  if (given === undefined || format !== undefined) return format;
+  throw new UsageError(`Cannot read --format: Expected one of ${names.join(", ")}: "${given}"`);
+}
+
+/** Whether a file has the ending of YAML. */
+export function isYamlName(path: string): boolean {
+  return /\.ya?ml$/i.test(path);
+}
+
+/** A wrong line that stands for one pair, so that `--skip` can pass it. */
+export class BadPair extends BadLine {}
+
+/** The pairs of a file. */
+export interface Pairs {
+  readonly pairs: readonly Pair[];
+  /** Notes for the user on how the file was read. */
+  readonly notes?: readonly string[];
+  /** A sign that the file is not what the user takes it for. It is no part of the result. */
+  readonly warning?: string | undefined;
+}
+
+/** A key and value to store. */
+export interface Pair {
+  readonly key: string;
+  /** The exact value. */
+  readonly value: RawValue;
+  /** The line it begins in, counted from 1. */
+  readonly line: number;
+  /**
+   * Whether it had a lease. Without one it would stay forever, for example as a lock without a
+   * holder.
+   */
+  readonly isLeased?: boolean;
+}
+
+/** Returns the end of a result that counts the pairs with a lease; empty if there were none. */
+export function describeLeased(leased: number): string {
+  return leased === 0 ? "" : `; skipped ${counted(leased, "key")} with a lease`;
+}
+
+/** Returns a text as a value. */
+export function textValue(text: string): RawValue {
+  return new RawValue(JSON.stringify(text));
+}
+
+/** Returns the bytes of another store as a value: as text if they are UTF-8. */
+export function bytesValue(bytes: Uint8Array): RawValue {
+  try {
+    return textValue(new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes));
+  } catch {
+    return new RawValue(`"${bytes.toBase64()}"`, "base64");
+  }
+}
+
+/** Counts the lines of a text. */
+export class LineCounter {
+  readonly #text: string;
+  #at = 0;
+  #line = 1;
+
+  constructor(text: string) {
+    this.#text = text;
+  }
+
+  /** Returns the line of a position, which must not be before the last one. */
+  lineAt(at: number): number {
+    for (;;) {
+      const end = this.#text.indexOf("\n", this.#at);
+      if (end < 0 || end >= at) return this.#line;
+      this.#at = end + 1;
+      this.#line += 1;
+    }
+  }
+}

@@ -1,0 +1,68 @@
+// Java's `.properties` files, as `java.util.Properties` reads them. Quotes, `#` and `${…}` in a value
+// are plain text.
+
+import { Properties } from "properties-file/parser";
+import { toBinaryString } from "@raftkv/core/codec";
+import { BadLine } from "../failures.ts";
+import { decodeText } from "../parse/text_encoding.ts";
+import { type Pairs, textValue } from "./pair.ts";
+
+/**
+ * Decodes a file. One that is not UTF-8 is ISO-8859-1, as for Java's resource bundles.
+ *
+ * @throws {BadLine} if it cannot be that either
+ */
+export function decodeProperties(
+  bytes: Uint8Array,
+): { readonly text: string } & Pick<Pairs, "notes"> {
+  try {
+    return { text: decodeText(bytes) };
+  } catch (error) {
+    const text = toBinaryString(bytes);
+    // These are signs of UTF-16, of another code page, or of UTF-8 with a damaged part.
+    if (/[\0\x80-\x9f]|[\xc2\xc3\xef][\xa0-\xbf]/.test(text)) throw error;
+    return { text, notes: ["the file is not UTF-8, and is read as ISO-8859-1"] };
+  }
+}
+
+/**
+ * Reads the pairs of a text.
+ *
+ * @throws {BadLine} if an escape is malformed, or a key is empty
+ */
+export function readProperties(text: string): Pairs {
+  const properties = parse(text).getProperties();
+  const pairs = properties.map(({ key, value, startingLineNumber: line }) => {
+    if (key === "") throw new BadLine(line, "The key is empty");
+    return { key, value: textValue(value), line };
+  });
+  const quoted = properties.find(({ value }) => /^(?:"[^"]*"|'[^']*')$/.test(value));
+  const escaped = properties.find(({ escapedValue }) => hasSurprisingEscape(escapedValue));
+  const warnings = [
+    quoted && `the quotes in line ${quoted.startingLineNumber} belong to the value, as in ` +
+      "Java; --format env removes them",
+    escaped && `a backslash in line ${escaped.startingLineNumber} begins an escape, as in Java; ` +
+      "write \\\\ for a backslash, or pass --format env",
+  ];
+  return { pairs, warning: warnings.filter(Boolean).join(". Also, ") || undefined };
+}
+
+/** Whether a backslash vanishes before a letter or a digit, as in a path or a regular expression. */
+function hasSurprisingEscape(text: string): boolean {
+  return /\\(?!u[\da-fA-F]{4})[^\s:=#!]/.test(text.replaceAll("\\\\", "__"));
+}
+
+function parse(text: string): Properties {
+  try {
+    return new Properties(text);
+  } catch (error) {
+    // The parser names no line.
+    const at = text.split(/\r\n?|\n/).findIndex(hasMalformedEscape);
+    if (at < 0) throw error;
+    throw new BadLine(at + 1, "\\u needs four hexadecimal digits: write a backslash as \\\\");
+  }
+}
+
+function hasMalformedEscape(line: string): boolean {
+  return !/^\s*[#!]/.test(line) && /\\u(?![\da-fA-F]{4})/.test(line.replaceAll("\\\\", "__"));
+}

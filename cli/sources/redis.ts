@@ -1,0 +1,71 @@
+// The output of `redis-cli --csv`: quoted strings with escapes of its own. The output does not
+// show whether keys and values alternate, so it is read only with `--format`.
+
+import { BadLine } from "../failures.ts";
+import { bytesValue, LineCounter, type Pair } from "./pair.ts";
+
+const TEXT = /"((?:[^"\\\r\n]|\\["\\abnrt]|\\x[\da-fA-F]{2})*)"(?:,|[ \t]*[\r\n]\s*|[ \t]*$)/y;
+const ESCAPED = /\\(?:x([\da-f]{2})|(.))/gi;
+const CONTROLS: Readonly<Record<string, string>> = {
+  a: "\x07",
+  b: "\b",
+  n: "\n",
+  r: "\r",
+  t: "\t",
+};
+
+/** Whether a text is a single row of texts in quotes, and none that a spreadsheet would write. */
+export function isLikeRedis(text: string): boolean {
+  const row = text.trim();
+  if (row.includes("\n") || !row.startsWith('"')) return false;
+  try {
+    return textsIn(row).length !== 2 || row.includes("\\");
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Reads alternating keys and values, such as the response of `HGETALL`.
+ *
+ * @throws {BadLine} if there is something else, or a key without a value
+ */
+export function readRedis(text: string): readonly Pair[] {
+  const texts = textsIn(text);
+  return texts.flatMap(({ bytes, line }, place) => {
+    if (place % 2 === 1) return [];
+    const value = texts[place + 1];
+    const key = bytesValue(bytes);
+    if (value === undefined) throw new BadLine(line, "The last key has no value");
+    if (key.encoding !== undefined) throw new BadLine(line, "The key is not UTF-8 text");
+    return { key: JSON.parse(key.json), value: bytesValue(value.bytes), line };
+  });
+}
+
+function textsIn(text: string): readonly { readonly bytes: Uint8Array; readonly line: number }[] {
+  const texts = [];
+  const lines = new LineCounter(text);
+  for (let at = text.length - text.trimStart().length; at < text.length;) {
+    const line = lines.lineAt(at);
+    TEXT.lastIndex = at;
+    const [all, escaped = ""] = TEXT.exec(text) ?? [];
+    if (all === undefined) {
+      throw new BadLine(line, "Expected quoted strings, as redis-cli --csv writes them");
+    }
+    texts.push({ bytes: bytesOf(escaped), line });
+    at += all.length;
+  }
+  return texts;
+}
+
+/** Decodes escape sequences, one byte for each; all other characters are UTF-8. */
+function bytesOf(escaped: string): Uint8Array {
+  let latin = "";
+  for (const byte of new TextEncoder().encode(escaped)) latin += String.fromCharCode(byte);
+  const text = latin.replace(
+    ESCAPED,
+    (_, hex: string | undefined, letter: string) =>
+      hex === undefined ? CONTROLS[letter] ?? letter : String.fromCharCode(parseInt(hex, 16)),
+  );
+  return Uint8Array.from(text, (character) => character.charCodeAt(0));
+}

@@ -1,0 +1,23 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { FirstLeader } from "../../../../cli/commands/cluster/first_leader.ts";
+import type { NodeReport } from "../../../../cli/commands/cluster/node_report.ts";
+import { planCluster } from "../../../../cli/commands/cluster/plan.ts";
+
+Deno.test("a cluster without a leader names the obstacles that remain", async () => {
+  await using leader = new FirstLeader(planCluster({}).nodes, (_delayMs, ring) => {
+    ring();
+    return () => {};
+  });
+  leader.onEvent({ kind: "left_down", node: "n3", reason: "Its log is damaged" });
+  const reports: readonly NodeReport[] = [
+    ...["n2", "n3", "n4"].map((peer) => ({ event: "peer_down", peer, reason: "Refused" } as const)),
+    { event: "peer_up", peer: "n2" },
+    { event: "faulty_credentials", reason: "Expired" },
+  ];
+  for (const report of reports) leader.onEvent({ kind: "report", node: "n1", report });
+  const { message } = await assertRejects(() => leader.wait(), Error);
+  assertEquals(
+    message,
+    "No leader was elected within 60.0 s; n3: Its log is damaged; n4: Refused; n1: Expired",
+  );
+});

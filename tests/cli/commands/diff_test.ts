@@ -1,0 +1,46 @@
+import { assertEquals } from "@std/assert";
+import { ApiError } from "@raftkv/core/api";
+import { withNode } from "../in_process_node.ts";
+
+Deno.test("diff prints the same lines for few and for many changes, in both directions", () =>
+  withNode(async ({ kv, command }) => {
+    await kv.put("a/changed", 1);
+    await Promise.all(Array.from({ length: 500 }, (_, at) => kv.put(`a/new/kept/${at}`, at)));
+    const { revision: from } = await kv.put("a/gone", 1);
+    await Promise.all([kv.put("a/changed", 2), kv.put("a/new", 2), kv.delete("a/gone")]);
+    await Promise.all(Array.from({ length: 500 }, (_, at) => kv.put(`b/${at}`, at)));
+    const { revision: to } = await kv.put("c", 1);
+    const diff = async (args: string) =>
+      (await command(`diff ${args}`)).stdout.trimEnd().split("\n");
+    assertEquals(await diff(`${from} ${to} a/`), [
+      "- a/changed = 1",
+      "+ a/changed = 2",
+      "- a/gone = 1",
+      "+ a/new = 2",
+    ]);
+    for (const args of [`--json ${from} ${to}`, `--json ${to} ${from}`]) {
+      const all = await diff(args);
+      assertEquals([all.length, all.slice(0, 3)], [504, await diff(`${args} a/`)]);
+    }
+  }));
+
+Deno.test("diff compares lists if the node's scan of the history times out", () =>
+  withNode(async ({ kv, env, command }) => {
+    await Promise.all(Array.from({ length: 501 }, (_, at) => kv.put(`a/${at}`, at)));
+    const { revision } = await kv.put("b", 1);
+    let scans = 0;
+    await using proxy = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, ({ url }) => {
+      const { pathname, search } = new URL(url);
+      // Discovery and WebSockets would go around the proxy.
+      if (pathname === "/v1/kv") return fetch(env.RAFTKV_ENDPOINTS + pathname + search);
+      if (pathname === "/v1/diff") scans += 1;
+      const { code, message } = new ApiError(
+        pathname === "/v1/diff" ? "timeout" : "route_not_found",
+      );
+      const error = { code, message, retryable: false, outcome: "not_applied" };
+      return Response.json({ error }, { status: 400 });
+    });
+    const flags = `--node 127.0.0.1:${proxy.addr.port} --timeout 60s`;
+    const { stdout } = await command(`diff ${revision - 1} ${revision} ${flags}`);
+    assertEquals([stdout, scans], ["+ b = 1\n", 1]);
+  }));

@@ -1,0 +1,13 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { RaftKV } from "@raftkv/embed";
+import { run } from "../../../cli/run.ts";
+import { FakeSurroundings } from "../fake_surroundings.ts";
+
+Deno.test("an export that is interrupted says how far it came", async () => {
+  await using kv = await RaftKV.open({ listen: "127.0.0.1:0" });
+  await kv.put("a", 1);
+  const surroundings = new FakeSurroundings(["export", "--node", kv.node.url]);
+  surroundings.stdout.write = () => Promise.resolve(surroundings.stop("interrupt"));
+  assertEquals(await run(surroundings), 1);
+  assertMatch(surroundings.stderr.text, /after at most 1 key: The export is incomplete/);
+});

@@ -1,0 +1,82 @@
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
+import { RaftKV } from "@raftkv/embed";
+import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
+import { until } from "../../../support/harness/until.ts";
+import { Hosts, IDS } from "../../../server/membership/hosts.ts";
+import { raftkv } from "../../fake_surroundings.ts";
+
+Deno.test("health does not say ok while the memory quota is full, and fails if asked to", async () => {
+  await using kv = await RaftKV.open({
+    listen: "127.0.0.1:0",
+    settings: { "quota-bytes": 2 ** 20 },
+  });
+  const health = (...flags: string[]) => raftkv(["health", "--node", kv.node.url, ...flags]);
+  const codeOn = async (level: string) => (await health("--fail-on", level)).code;
+  await kv.put("large", "v".repeat(1_030_000));
+  await assertRejects(() => kv.put("more", 1), Error, "quota");
+  const { code, stdout } = await health();
+  assertEquals([code, stdout.split("  ")[1]], [0, "refuses writes (memory quota full)"]);
+  assertEquals(JSON.parse((await health("--json")).stdout)[0].refusesWrites, "quota_exceeded");
+  assertEquals([await codeOn("critical"), await codeOn("warning")], [1, 1]);
+  await kv.delete("large");
+  await kv.put("smaller", "v".repeat(900_000));
+  assertMatch((await health()).stdout, / {2}ok {2}.*\nwarning: The store/);
+  assertEquals([await codeOn("critical"), await codeOn("warning"), await codeOn("x")], [0, 1, 2]);
+});
+
+Deno.test("health lists a node's findings, which need a token and fail it only with a flag", async () => {
+  await using site = new InProcessCluster();
+  const { url } = await site.start({ ...site.tls, ...site.closed });
+  const health = (...flags: string[]) =>
+    raftkv(["health", "--node", url, "--cacert", site.path("ca.crt"), ...flags]);
+  const token = ["--token-file", site.path("root.token")];
+  await until("a leader", async () => (await health()).code === 0);
+  assertStringIncludes((await health()).stderr, "cannot look for findings: ");
+  assertStringIncludes((await health()).stdout, "  ok (writes not checked)  ");
+  assertEquals((await health("--strict")).code, 1);
+  assertEquals((await health("--fail-on", "critical")).code, 1);
+
+  const { code, stdout } = await health(...token);
+  assertEquals(code, 0);
+  assertMatch(stdout, /^critical: The certificate "CN=n1" .* expires in 23 h\.\n {2}Renew it/m);
+  assertEquals((await health(...token, "--strict")).code, 1);
+  const [{ findings }] = JSON.parse((await health(...token, "--json")).stdout);
+  assertEquals(findings[0].kind, "certificate");
+});
+
+Deno.test("health does not say ok of a leader that has not noticed the loss of its majority", async () => {
+  const leader = { nodeId: "n1", clusterId: "c1", leaderId: "n1" };
+  const nodes = IDS.map((id) => ({ id, url: "", reachable: id === "n1" }));
+  const error = { code: "timeout", message: "Too late", retryable: false, outcome: "not_applied" };
+  const responses: Readonly<Record<string, object>> = {
+    "/health": { ...leader, status: "ok", role: "leader" },
+    "/cluster/status": { ...leader, term: 1, nodes },
+  };
+  await using node = Deno.serve({ port: 0, hostname: "127.0.0.1", onListen() {} }, ({ url }) => {
+    const response = responses[new URL(url).pathname];
+    return Response.json(response ?? { error }, { status: response === undefined ? 503 : 200 });
+  });
+  const args = ["health", "--node", `http://127.0.0.1:${node.addr.port}`, "--fail-on", "critical"];
+  const { code, stdout } = await raftkv(args);
+  assertEquals([code, stdout.split("  ")[1]], [1, "refuses writes (no leader)"]);
+});
+
+Deno.test("any node knows the disks and certificates of all", async () => {
+  await using hosts = new Hosts();
+  await hosts.found("key", IDS);
+  const client = hosts.client("n1");
+  const { nodes } = await until("all reports", async () => {
+    const status = await client.status();
+    return status.nodes.every(({ host }) => host?.disk !== undefined) && status;
+  });
+  for (const { host } of nodes) {
+    assertEquals([host?.lacks, host?.certificate?.subject], [[], "CN=n1"]);
+    assert(host!.disk!.usedBytes > 0 && host!.disk!.freeBytes! > 0);
+  }
+});

@@ -1,0 +1,131 @@
+// What `raftkv health` asks and concludes if the nodes name several stores or leaders.
+
+import { assertEquals, assertMatch } from "@std/assert";
+import { judge, survey, type Verdict } from "@raftkv/cli/internal";
+import { type Client, KvError } from "@raftkv/client";
+import { withoutUnusedEndpoints } from "../../../../cli/commands/health/survey.ts";
+
+interface Node {
+  readonly storeId?: string | null;
+  readonly leaderId?: string | null;
+  readonly term?: number;
+  /** The member that it runs as, if that is not the name in its URL. */
+  readonly id?: string;
+  /** Its revision before and after a linearizable read. */
+  readonly revisions?: readonly [number, number];
+  readonly members?: readonly string[];
+  readonly misses?: readonly string[];
+  /** The result of a linearizable read, if not a plain success. */
+  readonly read?: "failure" | "next term";
+}
+
+const urlOf = (id: string) => `http://${id}.test`;
+
+function clientOf(nodeId: string, node: Node): Client {
+  const { storeId = "real", leaderId = "n2", members = ["n1", "n2", "n3"], misses = [] } = node;
+  let { term = 2 } = node;
+  const names = { nodeId, clusterId: "c", leaderId };
+  const nodes = members.map((id) => ({ id, url: urlOf(id), reachable: !misses.includes(id) }));
+  const nodesAt = (revision?: number) =>
+    nodes.map((each) => ({ ...each, ...revision && { revision } }));
+  let shown = nodesAt(node.revisions?.[0]);
+  const client: Pick<Client, "health" | "status" | "members"> = {
+    health: () => Promise.resolve({ ...names, status: "ok", role: "follower" }),
+    status: () => Promise.resolve({ ...names, ...storeId && { storeId }, term, nodes: shown }),
+    members: () => {
+      shown = nodesAt(node.revisions?.[1]);
+      if (node.read === "next term") term++;
+      if (node.read === "failure") {
+        throw new KvError("Late", { code: "timeout", retryable: true, outcome: "not_applied" });
+      }
+      return Promise.resolve({ ...names, index: 1, joint: false, committed: true, members: [] });
+    },
+  };
+  return client as Client;
+}
+
+async function verdictOn(
+  nodes: Record<string, Node>,
+  given = Object.keys(nodes),
+): Promise<Verdict> {
+  const clients = new Map(
+    Object.entries(nodes).map(([id, node]) => [urlOf(id), clientOf(node.id ?? id, node)]),
+  );
+  const responses = await survey(
+    given.map(urlOf),
+    (urls, request) =>
+      Promise.all(urls.map(async (endpoint) => {
+        const client = clients.get(endpoint);
+        return client ? { endpoint, ...await request(client) } : { endpoint, error: "Refused" };
+      })),
+  );
+  return judge(responses);
+}
+
+const EMPTIED = { storeId: "empty", leaderId: "n1", members: ["n1"] };
+
+Deno.test("another store at a member's URL is critical, whether or not it is an endpoint", async () => {
+  for (const given of [["n1", "n2"], ["n2"]]) {
+    const { findings, splits } = await verdictOn({ n1: EMPTIED, n2: { misses: ["n1"] } }, given);
+    assertEquals(splits.map(({ toStop }) => toStop), [[urlOf("n1")]]);
+    assertEquals(findings.map(({ level, kind }) => `${level} ${kind}`), [
+      "critical member",
+      "warning member",
+    ]);
+    assertMatch(findings[0]!.remedy, /^Stop the node at http:\/\/n1.test, .* Keep its data/);
+  }
+});
+
+Deno.test("the operator chooses between stores that list each other, or if the listing one is down", async () => {
+  const mutual = await verdictOn({ n1: { storeId: "restored" }, n2: {} });
+  const down = await verdictOn({ n1: EMPTIED, n2: { leaderId: null, misses: ["n1", "n3"] } });
+  for (const { splits, findings } of [mutual, down]) {
+    assertEquals(splits.map(({ toStop }) => toStop), [[]]);
+    assertEquals(findings.filter(({ remedy }) => /recover|restore|replace/.test(remedy)), []);
+  }
+});
+
+Deno.test("a missing store id is no second store", async () => {
+  assertEquals((await verdictOn({ n1: { storeId: null }, n2: {} })).findings, []);
+});
+
+Deno.test("two leaders that each confirm a quorum are critical", async () => {
+  for (const n1 of [{ leaderId: "n1" }, { leaderId: "n1", term: 1 }, { term: 1 }]) {
+    const { findings } = await verdictOn({ n1, n2: {} });
+    assertEquals(findings.map(({ level }) => level), ["critical"]);
+    assertMatch(findings[0]!.problem, /^2 leaders each confirm a quorum/);
+  }
+});
+
+Deno.test("a copy that leads in its original's term is critical, and a second URL of the leader is not", async () => {
+  const findingsFor = async (revisions: readonly [number, number]) =>
+    (await verdictOn({ n2: { revisions: [9, 9] }, other: { id: "n2", revisions } })).findings;
+  const [finding] = await findingsFor([7, 8]);
+  assertMatch(`${finding?.level}: ${finding?.problem}`, /^critical: 2 leaders each confirm/);
+  assertEquals(await findingsFor([7, 9]), []);
+});
+
+Deno.test("a leader that an election has deposed is no second leader", async () => {
+  for (const read of ["failure", "next term"] as const) {
+    assertEquals((await verdictOn({ n1: { leaderId: "n1", term: 1, read }, n2: {} })).findings, []);
+  }
+});
+
+Deno.test("the only endpoint advises no recovery while it is cut off from a serving majority", async () => {
+  const nodes = { n1: { leaderId: null, misses: ["n2", "n3"] }, n2: { misses: ["n1"] } };
+  assertEquals((await verdictOn(nodes, ["n1"])).findings.map(({ kind }) => kind), ["link", "link"]);
+});
+
+Deno.test("a silent endpoint is unused only if every member has responded", async () => {
+  const silent = { endpoint: urlOf("n2"), error: "Refused" };
+  const viewOf = async (members: readonly string[]) => {
+    const client = clientOf("n1", { members });
+    return { endpoint: urlOf("n1"), health: await client.health(), status: await client.status() };
+  };
+  const single = await viewOf(["n1"]);
+  const { status: _, ...withoutToken } = single;
+  const isKept = [[single], [await viewOf(["n1", "n2"])], [withoutToken], []].map((views) =>
+    withoutUnusedEndpoints({ given: [...views, silent], found: [] }).given.includes(silent)
+  );
+  assertEquals(isKept, [false, true, true, true]);
+});

@@ -1,0 +1,106 @@
+// The prefix of an import, the predictions of its dry run, and its advice after a failure.
+
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { Ports } from "../../../support/harness/ports.ts";
+import { raftkv } from "../../fake_surroundings.ts";
+import { withNode, withToken } from "../../in_process_node.ts";
+
+const ENV = { files: { ".env": "DB_HOST=pg\nDEBUG=1\n" } };
+
+Deno.test("--prefix puts the keys of every kind of file under a prefix", () =>
+  withNode(async ({ kv, command }) => {
+    await command("import .env --prefix shop/", ENV);
+    await command("import - --prefix mail.", { stdin: '{"key":"a","value":1}\n' });
+    const keys = await Array.fromAsync(kv.list(), ({ key }) => key);
+    assertEquals(keys, ["mail.a", "shop/DB_HOST", "shop/DEBUG"]);
+    const refused = ["http://127.0.0.1:1 --prefix a/", "- --prefix a/", ".env --prefix="];
+    for (const line of refused) {
+      const { code, stderr } = await command(`import ${line}`, { stdin: "SQLite format 3\0" });
+      assertEquals([code, stderr.includes("--prefix")], [2, true], stderr);
+    }
+  }));
+
+Deno.test("a dry run names the values that the real run replaces, on standard error", () =>
+  withNode(async ({ kv, command }) => {
+    const { revision } = await kv.put("shop/DB_HOST", "production");
+    const { code, stdout, stderr } = await command("import .env --prefix shop/ --dry-run", ENV);
+    assertEquals([code, stderr], [0, "note: would replace 1 value: shop/DB_HOST\n"]);
+    assertEquals(stdout, "shop/DB_HOST = pg\nshop/DEBUG = 1\nwould store 2 pairs, read as env\n");
+    const json = await command("import .env --prefix shop/ --dry-run --json", ENV);
+    assertEquals(JSON.parse(json.stdout), { count: 2, leased: 0, format: "env" });
+    assertEquals(JSON.parse(json.stderr), { warnings: ["would replace 1 value: shop/DB_HOST"] });
+    assertEquals((await kv.listPage()).revision, revision);
+    assertStringIncludes(
+      (await command("import .env --prefix shop/", ENV)).stderr,
+      "replaced 1 value",
+    );
+  }));
+
+Deno.test("a dry run stops where the real run stops, and the advised --skip gets past that", () =>
+  withNode(async ({ kv, command }) => {
+    const nested = (depth: number) => "[".repeat(depth) + "]".repeat(depth);
+    const text = (length: number, part = "x") => `"${part.repeat(length)}"`;
+    const cases: (readonly [key: string, json: string, isStored: boolean])[] = [
+      ["b", text(2 ** 20), true],
+      ["b", text(2 ** 20 + 1), false],
+      ["b", text(2 ** 19 + 1, "é"), false],
+      ["b", text(300_000, "\\u0001"), false],
+      ["b", nested(100), true],
+      ["b", nested(101), false],
+      ["b".repeat(2_048), "1", true],
+      ["b".repeat(2_049), "1", false],
+      ["", "1", false],
+    ];
+    for (const [key, json, isStored] of cases) {
+      const stdin = `{"a": 1,\n"${key}": ${json},\n"c": 3}`;
+      const dry = await command("import - --dry-run", { stdin });
+      const real = await command("import -", { stdin });
+      const found = [dry.code, /would stop at .* of line 2/.test(dry.stderr), real.code];
+      assertEquals(found, [0, !isStored, isStored ? 0 : 1], `${key.length} ${json.length}`);
+      if (isStored) continue;
+      await kv.delete("c");
+      const [skip] = /--skip \d+(?=\n)/.exec(real.stderr)!;
+      assertEquals((await command(`import - ${skip}`, { stdin })).code, 0, real.stderr);
+      assertEquals((await kv.get("c"))?.value, 3);
+      assertMatch((await command(`import - ${skip} --dry-run`, { stdin })).stdout, /store 1 pair,/);
+    }
+  }));
+
+Deno.test("--skip gets past a line that cannot be read", () =>
+  withNode(async ({ kv, command }) => {
+    const stdin = '{"key":"a","value":1}\n{"key":\n{"key":"c","value":3}\n';
+    assertStringIncludes((await command("import -", { stdin })).stderr, "out with --skip 2\n");
+    assertEquals((await command("import - --skip 2", { stdin })).code, 0);
+    assertEquals(await kv.count(), 2);
+  }));
+
+Deno.test("a dry run tells what the token forbids, and what it could not check", () =>
+  withToken({ read: ["shop/", "mail/"], write: ["shop/"] }, async ({ command, env }) => {
+    const notesOf = async (prefix: string) => {
+      const { code, stderr } = await command(`import .env --prefix ${prefix} --dry-run`, ENV);
+      assertEquals(code, 0);
+      return stderr;
+    };
+    assertEquals(await notesOf("shop/"), "");
+    assertMatch(await notesOf("mail/"), /^note: would stop at mail\/DB_HOST: The token may not/);
+    assertMatch(await notesOf("other/"), /^note: could not check which values .*\n.*would stop/);
+    using ports = new Ports();
+    for (const RAFTKV_ENDPOINTS of [env.RAFTKV_ENDPOINTS!, `127.0.0.1:${ports.numbers[0]}`]) {
+      const args = ["import", ".env", "--dry-run", "--timeout", "1h"];
+      const { code, stdout, stderr } = await raftkv(args, { ...ENV, env: { RAFTKV_ENDPOINTS } });
+      assertEquals([code, stdout.includes("would store 2 pairs")], [0, true]);
+      assertMatch(stderr, /^note: could not check .*\n$/);
+    }
+  }));
+
+Deno.test("a dry run predicts a full store", () =>
+  withNode(async ({ command }) => {
+    const linesOf = (count: number) =>
+      Array.from({ length: count }, (_, at) => `k${at}=${"x".repeat(500_000)}\n`).join("");
+    for (const [count, isFull] of [[10, false], [45, true]] as const) {
+      const stdin = linesOf(count);
+      const { stderr } = await command("import - --dry-run", { stdin });
+      assertEquals(stderr.includes("quota"), isFull, stderr);
+      assertEquals((await command("import -", { stdin })).code, Number(isFull));
+    }
+  }, { "quota-bytes": `${16 * 2 ** 20}` }));

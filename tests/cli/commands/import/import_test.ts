@@ -1,0 +1,238 @@
+// Storing what was read: order, limits, failures. Lines: however a stream is torn.
+
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { importCommand } from "../../../../cli/commands/import.ts";
+import { KvError, rawJson } from "@raftkv/client";
+import { BadLine } from "../../../../cli/failures.ts";
+import { BATCH_PAIRS_MAX, type PairWriter } from "../../../../cli/commands/import/batch.ts";
+import type { PlacedPair } from "../../../../cli/sources/input.ts";
+import { readLines } from "../../../../cli/sources/lines.ts";
+import {
+  IMPORT_BYTES,
+  IMPORT_CONCURRENCY,
+  type ImportOptions,
+  importPairs,
+} from "../../../../cli/commands/import/importer.ts";
+import { until } from "../../../support/harness/until.ts";
+import { withNode } from "../../in_process_node.ts";
+
+const encoder = new TextEncoder();
+
+/** The text in chunks of so many bytes, so that lines and characters are torn anywhere. */
+function chunked(text: string | Uint8Array, size: number): ReadableStream<Uint8Array> {
+  const bytes = typeof text === "string" ? encoder.encode(text) : text;
+  const count = Math.ceil(bytes.length / size);
+  return ReadableStream.from(
+    Array.from({ length: count }, (_, index) => bytes.slice(index * size, (index + 1) * size)),
+  );
+}
+
+Deno.test("lines come out whole, however the stream is torn", async () => {
+  const text = '{"a": "ü☃"}\n\n  \r\n{"b": 1}\r\nlast';
+  for (let size = 1; size < 40; size += 1) {
+    const lines = await Array.fromAsync(readLines(chunked(text, size)));
+    assertEquals(lines.map((line) => [line.number, line.text.trim()]), [
+      [1, '{"a": "ü☃"}'],
+      [4, '{"b": 1}'],
+      [5, "last"],
+    ]);
+    assertEquals(lines.at(-1)?.endBytes, encoder.encode(text).length);
+  }
+});
+
+Deno.test("bytes that are no UTF-8 and lines without end are refused with their number", async () => {
+  const broken = new Uint8Array([...encoder.encode("{}\n"), 0x22, 0xff, 0x22, 0x0a]);
+  const bad = await assertRejects(() => Array.fromAsync(readLines(chunked(broken, 2))), BadLine);
+  assertEquals([bad.line, bad.message.split(":")[0]], [2, "Byte 2 (0xFF) is not UTF-8"]);
+  const endless = "{}\n".padEnd(11_000_000, "x");
+  const long = await assertRejects(
+    () => Array.fromAsync(readLines(chunked(endless, 9_999))),
+    BadLine,
+  );
+  assertEquals(long.line, 2);
+});
+
+/** Pairs with these keys, `k1` to `k…`; the value of each is its place. */
+function pairs(keys: number | readonly string[]): readonly PlacedPair[] {
+  const all = typeof keys === "number"
+    ? Array.from({ length: keys }, (_, index) => `k${index + 1}`)
+    : keys;
+  return all.map((key, index) => ({
+    pair: { key, value: rawJson(`${index + 1}`), line: index + 1 },
+    place: index + 1,
+  }));
+}
+
+/** Imports through one writer. No pair has waited too long, unless the options say so. */
+function importWith(writer: PairWriter, options: Partial<ImportOptions>) {
+  return importPairs({ pairs: [], writerOf: () => writer, after: () => () => {}, ...options });
+}
+
+/** Returns a writer that notes the keys of each transaction. */
+function recorder(sent: string[][]): PairWriter {
+  return (batch) => Promise.resolve(sent.push(batch.map(({ key }) => key)));
+}
+
+async function turns(count: number): Promise<void> {
+  for (let turn = 0; turn < count; turn += 1) await Promise.resolve();
+}
+
+Deno.test("as many full transactions are under way at once as the limit says", async () => {
+  const waiting: (() => void)[] = [];
+  const sizes = new Set<number>();
+  const count = 3 * IMPORT_CONCURRENCY * BATCH_PAIRS_MAX;
+  let most = 0;
+  const result = await importWith((batch) => {
+    const stored = new Promise<void>((resolve) => waiting.push(resolve));
+    sizes.add(batch.length);
+    most = Math.max(most, waiting.length);
+    // None is answered before the import can do nothing but wait.
+    if (waiting.length === 1) setTimeout(() => waiting.splice(0).forEach((resolve) => resolve()));
+    return stored;
+  }, { pairs: pairs(count) });
+  assertEquals(result, { stored: count, leased: 0, failure: null });
+  assertEquals([most, [...sizes]], [IMPORT_CONCURRENCY, [BATCH_PAIRS_MAX]]);
+});
+
+Deno.test("large values wait for one another, however few they are", async () => {
+  const value = rawJson(`"${"x".repeat(IMPORT_BYTES / 2 - 10)}"`);
+  const large = pairs(9).map(({ pair, place }) => ({ pair: { ...pair, value }, place }));
+  let [underWay, most] = [0, 0];
+  const { stored } = await importWith(async (batch) => {
+    underWay += batch.length;
+    most = Math.max(most, underWay);
+    await turns(200);
+    underWay -= batch.length;
+  }, { pairs: large });
+  assertEquals([stored, most], [9, 2]);
+});
+
+Deno.test("of two pairs with one key the later one is sent after the earlier is stored", async () => {
+  const log: string[] = [];
+  await importWith(async (batch) => {
+    log.push(`send ${batch.map(({ value }) => value.json)}`);
+    await turns(200);
+    log.push("stored");
+  }, { pairs: pairs(["a", "b", "a", "c"]) });
+  assertEquals(log, ["send 1,2", "stored", "send 3,4", "stored"]);
+});
+
+Deno.test("pairs of different writers share no transaction", async () => {
+  const [small, large]: [string[][], string[][]] = [[], []];
+  const [ofSmall, ofLarge] = [recorder(small), recorder(large)];
+  await importWith(ofSmall, {
+    pairs: pairs(["a", "b", "C", "D", "e"]),
+    writerOf: ({ key }) => key < "a" ? ofLarge : ofSmall,
+  });
+  assertEquals([small, large], [[["a", "b"], ["e"]], [["C", "D"]]]);
+});
+
+Deno.test("the first refused pair is named, and all before it are stored", async () => {
+  for (const [soon, late] of [["k200", "k77"], ["k77", "k200"], ["k78", "k77"]]) {
+    const stored = new Set<string>();
+    const { failure } = await importWith(async (batch) => {
+      const has = (key?: string) => batch.some((pair) => pair.key === key);
+      await turns(has(late) ? 9_000 : 10);
+      if (has(soon) || has(late)) throw new Error("No luck");
+      for (const { key } of batch) stored.add(key);
+    }, { pairs: pairs(300) });
+    assertEquals([failure?.before, failure?.pair?.key], [76, "k77"]);
+    assert(pairs(76).every(({ pair }) => stored.has(pair.key)));
+    assert(!stored.has("k79"));
+  }
+});
+
+Deno.test("an import sends no further transaction while it looks for a refused pair", async () => {
+  const { stored } = await importWith(async (batch) => {
+    if (batch[0]!.key !== "k1") return;
+    await turns(9_000);
+    throw new Error("No luck");
+  }, { pairs: pairs(4 * IMPORT_CONCURRENCY * BATCH_PAIRS_MAX) });
+  assertEquals(stored, (IMPORT_CONCURRENCY - 1) * BATCH_PAIRS_MAX);
+});
+
+Deno.test("the help says how many keys after a refused one may be stored", () => {
+  const most = (IMPORT_CONCURRENCY * BATCH_PAIRS_MAX - 1).toLocaleString("en-US");
+  assert(importCommand.details!.some((text) => text.includes(`up to ${most} after it`)));
+});
+
+Deno.test("a value that nests too deep is named by its line, however deep it is", () =>
+  withNode(async ({ kv, command }) => {
+    for (const depth of [101, 196, 197, 199, 200, 300]) {
+      const deep = "[".repeat(depth) + "]".repeat(depth);
+      const stdin = `{"key":"a","value":${depth}}\n{"key":"b","value":${deep}}\n`;
+      const { code, stderr } = await command("import - --format raftkv", { stdin });
+      assertMatch(stderr, /^error: Cannot store b of line 2: .* nests deeper .* --skip 2\n$/);
+      assertEquals([code, (await kv.get("a"))?.value], [1, depth]);
+    }
+  }));
+
+Deno.test("a transaction that fails for no fault of a pair is not sent again in parts", async () => {
+  for (const outcome of ["unknown", "not_applied"] as const) {
+    const retryable = outcome === "not_applied";
+    const error = new KvError("No luck", { code: "timeout", retryable, outcome });
+    let requests = 0;
+    const { failure } = await importWith(() => {
+      requests += 1;
+      return Promise.reject(error);
+    }, { pairs: pairs(20) });
+    assertEquals([requests, failure?.before, failure?.error], [1, 0, error]);
+  }
+});
+
+Deno.test("pairs in doubt are counted apart, also after an earlier pair that is refused", async () => {
+  const { stored, failure } = await importWith(async ([first]) => {
+    await turns(9_000);
+    if (first!.line === 1) throw new Error("No luck");
+    if (first!.line > 2 * BATCH_PAIRS_MAX) {
+      throw new KvError("No response", { code: "timeout", retryable: false, outcome: "unknown" });
+    }
+  }, { pairs: pairs(2 * BATCH_PAIRS_MAX + 5) });
+  assertEquals([failure?.before, stored, failure?.unknown], [0, BATCH_PAIRS_MAX, 5]);
+});
+
+Deno.test("an input that ends badly ends the import after the pairs before it", async () => {
+  const result = await importWith(recorder([]), {
+    pairs: (function* () {
+      yield* pairs(4);
+      throw new BadLine(5, "No pair");
+    })(),
+  });
+  assertEquals([result.stored, result.failure?.before, result.failure?.pair], [4, 4, undefined]);
+});
+
+Deno.test("an import goes on behind the pairs that are stored, and stops when it is told", async () => {
+  const stop = new AbortController();
+  const sent: string[][] = [];
+  const result = await importWith((batch) => {
+    stop.abort();
+    return recorder(sent)(batch);
+  }, { pairs: pairs(300), skip: 3, signal: stop.signal });
+  assertEquals(sent.map((keys) => [keys[0], keys.length]), [["k4", BATCH_PAIRS_MAX]]);
+  assertEquals([result.stored, result.failure?.before], [BATCH_PAIRS_MAX, 3 + BATCH_PAIRS_MAX]);
+});
+
+Deno.test("pairs from a pipe are stored while it waits for more", () =>
+  withNode(async ({ kv, command }) => {
+    const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
+    const importing = command("import - --format raftkv", { stdinStream: readable });
+    const pipe = writable.getWriter();
+    await pipe.write(encoder.encode('{"key":"a","value":1}\n{"key":"b","value":2}\n'));
+    await until("both keys", async () => await kv.count() === 2);
+    await pipe.close();
+    assertEquals((await importing).code, 0);
+  }));
+
+Deno.test("an import takes few revisions, also with the longest keys and values", () =>
+  withNode(async ({ kv, command }) => {
+    const lines = [
+      ...Array.from({ length: 1_000 }, (_, at) => ({ key: `k${at}`, value: at })),
+      ...Array.from({ length: 128 }, (_, at) => ({ key: `${at}`.padEnd(2_048, "\x01"), value: 1 })),
+      ...Array.from({ length: 8 }, (_, at) => ({ key: `v${at}`, value: "☃".repeat(99_000) })),
+    ];
+    const files = { "pairs.ndjson": lines.map((line) => JSON.stringify(line)).join("\n") };
+    assertEquals((await command("import pairs.ndjson", { files })).code, 0);
+    const { revision } = await kv.put("last", 1);
+    assertEquals(await kv.count(), lines.length + 1);
+    assert(revision < lines.length / 10, `${revision}`);
+  }));

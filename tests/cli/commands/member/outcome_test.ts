@@ -1,0 +1,82 @@
+// `raftkv member`, when the only node that it was given stops before it has responded.
+
+import { assertEquals, assertMatch } from "@std/assert";
+import type { RunningNode } from "@raftkv/server";
+import { until } from "../../../support/harness/until.ts";
+import { HASTY, inRole, members, Nodes } from "../../../server/membership/joining_nodes.ts";
+import { raftkv, type Ran } from "../../fake_surroundings.ts";
+
+/** Runs a command through a gateway that is gone from the first change on, which it may pass on. */
+async function runThrough(node: RunningNode, line: string, { isPassed = true } = {}): Promise<Ran> {
+  let isGone = false;
+  const options = { port: 0, hostname: "127.0.0.1", onListen: () => {} };
+  await using gateway = Deno.serve(options, async (request) => {
+    if (request.headers.has("upgrade")) return new Response(null, { status: 400 });
+    if (!isGone && request.method === "GET") return await node.fetch(request);
+    if (!isGone && isPassed) {
+      const response = await node.fetch(request);
+      // A refusal for now, as of a learner that has not caught up, is not the end of the request.
+      if ((await response.clone().json()).error?.retryable) return response;
+    }
+    isGone = true;
+    return new Response(null, { status: 504 });
+  });
+  const url = `http://127.0.0.1:${gateway.addr.port}`;
+  return await raftkv(["member", ...line.split(" "), "--node", url, "--timeout", "60s"]);
+}
+
+Deno.test("each change is reported as made, by what another member shows", async () => {
+  await using nodes = new Nodes();
+  const first = await nodes.start("a");
+  const said = async (line: string) => {
+    const { code, stdout, stderr } = await runThrough(first, line);
+    assertEquals(code, 0, `${line}: ${stderr}`);
+    return stdout;
+  };
+  const learnerId = async () => (await members(first)).members.find(({ id }) => id !== "n1")!.id;
+  assertMatch(await said(`add ${nodes.deadUrl} --learner`), /^added n-\w+ at \S+ as a learner\n/);
+  const replaced = await learnerId();
+  assertMatch(
+    await said(`replace ${replaced} ${nodes.deadUrl} --wait`),
+    /^added .* as a learner, in place of/,
+  );
+  const id = await learnerId();
+  assertMatch(await said(`move ${id} http://127.0.0.1:1`), /is now at/);
+  assertEquals(await said(`remove ${id}`), `removed ${id}; 1 voter is left\n`);
+
+  const listen = new URL(nodes.deadUrl).host;
+  await said(`add ${nodes.deadUrl} --learner`);
+  const second = await nodes.join("b", first, { listen });
+  await inRole(first, second, "learner");
+  assertEquals(await said(`promote ${second.nodeId}`), `${second.nodeId} votes; 2 voters in all\n`);
+});
+
+Deno.test("a command that waits goes on at the other members", async () => {
+  await using nodes = new Nodes();
+  const first = await nodes.start("a");
+  const adding = runThrough(first, `add ${nodes.deadUrl} --wait`);
+  await until("the new member", async () => (await members(first)).members.length === 2);
+  const second = await nodes.join("b", first, { listen: new URL(nodes.deadUrl).host });
+  assertEquals((await adding).stdout, `${second.nodeId} votes; 2 voters in all\n`);
+});
+
+Deno.test("the outcome stays unknown unless the members have changed as requested", async () => {
+  await using nodes = new Nodes();
+  const first = await nodes.start("a");
+  const lost = await runThrough(first, `add ${nodes.deadUrl}`, { isPassed: false });
+  assertEquals(lost.code, 3);
+  assertEquals((await runThrough(first, "remove n9")).code, 3);
+  assertEquals((await runThrough(first, "promote n1")).code, 3);
+});
+
+Deno.test("a member reports its own removal", async () => {
+  await using nodes = new Nodes();
+  const first = await nodes.start("a");
+  for (const name of ["b", "c"]) {
+    const node = await nodes.join(name, first, HASTY);
+    await inRole(first, node, "voter");
+    const args = ["member", "remove", node.nodeId, "--node", node.url, "--timeout", "60s"];
+    const { stdout, stderr } = await raftkv(args);
+    assertEquals(stdout, `removed ${node.nodeId}; 1 voter is left\n`, stderr);
+  }
+});

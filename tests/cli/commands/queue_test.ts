@@ -1,0 +1,216 @@
+// `raftkv queue` at a real node, with real listeners. Each step has a database of its own.
+
+import { assert, assertEquals, assertFalse, assertMatch, assertRejects } from "@std/assert";
+import { type Client, connect } from "@raftkv/client";
+import { type DenoKv, openKv } from "@raftkv/denokv";
+import { type QueueMessage, type QueueStore, retryFailed } from "@raftkv/denokv/queues/internal";
+import { queueStoreOf } from "../../../cli/commands/queue/store.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
+import { until } from "../../support/harness/until.ts";
+import { drain, failAll, listen } from "../../support/failed_messages.ts";
+import { type Given, raftkv, type Ran } from "../fake_surroundings.ts";
+
+/** A database, and the command for its queue. */
+interface Scene {
+  readonly kv: DenoKv;
+  readonly client: Client;
+  readonly database: string;
+  /** Runs `raftkv queue`; `DB` stands for the database. */
+  readonly queue: (line: string, given?: Given) => Promise<Ran>;
+  /** Returns the failed messages, the newest first. */
+  readonly failed: () => Promise<QueueMessage[]>;
+}
+
+const numbers = (length: number) => Array.from({ length }, (_, at) => at);
+const sorted = (values: unknown[]) => (values as number[]).toSorted((a, b) => a - b);
+
+const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
+  async "it shows the backlog, the oldest message and the errors, as text"({ kv, queue }) {
+    await failAll(kv, [{ to: "\x1b[2J", at: new Date(0) }], { error: "No \u202eroute" });
+    await kv.enqueue("first", { delay: 1 });
+    await until("the delay to end", async () => (await kv.queueStats()).ready === 1);
+    await kv.enqueue("second");
+    await kv.enqueue("later", { delay: 3_600_000 });
+    assertMatch(
+      (await queue("list")).stdout,
+      /^DATABASE +READY +OLDEST +RUNNING +DELAYED +FAILED\ndb0 +2 +\d+ s +0 +1 +1\n$/,
+    );
+    const { stdout } = await queue("show DB");
+    assertMatch(stdout, /oldest ready message has waited for \d+ s\n {2}value: "first"\n/);
+    assertEquals(stdout.split("after 1 attempt\n")[1]?.split("\n"), [
+      '  error: "Error: No \\u202eroute"',
+      '  value: { to: "\\u001b[2J", at: 1970-01-01T00:00:00.000Z }',
+      "",
+    ]);
+  },
+
+  async "a retried message wakes an idle listener, with its value and its attempts"(scene) {
+    const { kv, queue, failed } = scene;
+    const shared = new Set([1n]);
+    const values = [{ a: shared, b: shared, error: "own" }, Uint8Array.of(1), "ü€", { n: [1.5] }];
+    await failAll(kv, values);
+    assertEquals((await failed()).at(-1)?.value, '{ a: <ref *1> Set { 1n }, b: *1, error: "own" }');
+    const [got, attempts] = [[] as unknown[], new Set<number>()];
+    await using _ = listen(kv, (value, { attempt }) => {
+      got.push(value);
+      attempts.add(attempt);
+    });
+    await kv.enqueue("awake");
+    await until("the listener to be idle", async () => {
+      return got.length === 1 && (await kv.queueStats()).running === 0;
+    });
+    const ids = (await failed()).map(({ id }) => id);
+    assertEquals((await queue(`retry DB ${ids.join(" ")}`)).stdout, "retried 4 messages\n");
+    await until("the messages", () => got.length === 5);
+    assertEquals([got.slice(1), [...attempts], await failed()], [values, [1], []]);
+    const { a, b } = got[1] as Record<string, unknown>;
+    assert(a === b);
+  },
+
+  async "operators at once, beside a listener, neither duplicate nor lose"({ kv, queue }) {
+    await failAll(kv, numbers(500));
+    const got: unknown[] = [];
+    let ran: Ran[];
+    {
+      await using _ = listen(kv, (value) => void got.push(value));
+      const lines = ["retry DB --all", "retry DB --all", "discard DB --all --yes"];
+      ran = await Promise.all(lines.map((line) => queue(`${line} --json`)));
+    }
+    got.push(...await drain(kv));
+    const [one, other, { discarded }] = ran.map(({ stdout }) => JSON.parse(stdout));
+    assertEquals([got.length, new Set(got).size], Array(2).fill(500 - discarded));
+    assertEquals(one.retried + other.retried, got.length);
+    assertEquals((await kv.queueStats()).failed, 0);
+  },
+
+  async "a retry that comes second moves nothing"({ kv, client, database, queue }) {
+    await failAll(kv, numbers(3));
+    const store = queueStoreOf(client);
+    const overtaken: QueueStore = {
+      ...store,
+      async commitEach(txns) {
+        await queue("retry DB --all");
+        return await store.commitEach(txns);
+      },
+    };
+    const handled = await retryFailed(overtaken, { database, revision: Infinity }, { dateMs: 0 });
+    assertEquals(handled, { changed: 0, gone: 3, unreadable: 0 });
+    assertEquals(sorted(await drain(kv)), numbers(3));
+  },
+
+  async "--all retries once a message that keeps failing"({ kv, queue }) {
+    await failAll(kv, numbers(450));
+    const got: unknown[] = [];
+    await using _ = listen(kv, (value) => {
+      got.push(value);
+      throw new Error("Again");
+    });
+    assertEquals((await queue("retry DB --all")).stdout, "retried 450 messages\n");
+    await until("all to fail again", async () => (await kv.queueStats()).failed === 450);
+    assertEquals(sorted(got), numbers(450));
+  },
+
+  async "discard asks, and spares what fails while it asks"({ kv, queue, failed }) {
+    await failAll(kv, ["a", "b"]);
+    assertEquals((await queue("discard DB --all")).code, 2);
+    const refused = await queue("discard DB --all", { isTerminal: true, stdin: "no\n" });
+    assertMatch(refused.stderr, /deletes 2 failed messages[^]*Nothing was deleted/);
+    const stdinStream = new ReadableStream<Uint8Array>({
+      async pull(controller) {
+        await failAll(kv, ["unseen"]);
+        controller.enqueue(new TextEncoder().encode("yes\n"));
+        controller.close();
+      },
+    }, { highWaterMark: 0 });
+    const { stdout } = await queue("discard DB --all", { isTerminal: true, stdinStream });
+    assertEquals(stdout, "discarded 2 messages\n");
+    assertEquals((await failed()).map(({ value }) => value), ['"unseen"']);
+  },
+
+  async "a wrong line changes nothing"({ kv, queue, failed }) {
+    await failAll(kv, ["a"]);
+    const before = await failed();
+    const { id } = before[0]!;
+    const codes = {
+      "retry DB": 2,
+      [`retry DB ${id} --all`]: 2,
+      "retry a/b --all": 2,
+      "show DB --limit x": 2,
+      "retry nowhere --all": 4,
+      [`retry DB ${id} 1-1-1`]: 4,
+      [`discard DB ${id} ${id.slice(0, -1)} --yes`]: 4,
+      "discard DB / --yes": 4,
+    };
+    for (const [line, code] of Object.entries(codes)) {
+      assertEquals((await queue(line)).code, code, line);
+    }
+    assertEquals(await failed(), before);
+  },
+
+  async "what no listener can read is listed and discarded, and never retried"(scene) {
+    const { kv, queue, failed } = scene;
+    await kv.set(["raftkv:queue", "ready", new Date(0).toISOString(), "a", "b"], "no message");
+    await drain(kv);
+    await kv.set(["raftkv:queue", "failed", "by hand"], { value: 1 });
+    const { code, stdout } = await queue("retry DB --all --json");
+    assertEquals([code, JSON.parse(stdout)], [1, { retried: 0, gone: 0, unreadable: 2 }]);
+    const ids = (await failed()).map(({ id }) => id);
+    assertEquals((await queue(`discard DB --yes ${ids.join(" ")}`)).code, 0);
+    assertEquals((await kv.queueStats()).failed, 0);
+  },
+
+  async "the largest messages are retried, too"({ kv, queue }) {
+    const values = numbers(14).map((at) => new Uint8Array(130_000).fill(at));
+    for (const value of values) await failAll(kv, [value]);
+    assertEquals((await queue("retry DB --all")).code, 0);
+    assertEquals((await drain(kv)).length, values.length);
+  },
+};
+
+Deno.test("raftkv queue", async (test) => {
+  await using site = new InProcessCluster();
+  const { url } = await site.start({ ...site.closed, data: ":memory:" });
+  const options = { endpoints: [url], token: site.root, timeoutMs: 60_000 };
+  await using client = connect(options);
+  const run = (line: string, given: Given = {}, token = site.root) =>
+    raftkv(["queue", ...line.split(" "), "--timeout", "60s"], {
+      ...given,
+      env: { RAFTKV_ENDPOINTS: url, RAFTKV_TOKEN: token },
+    });
+  for (const [at, [name, step]] of Object.entries(STEPS).entries()) {
+    const database = `db${at}`;
+    await using kv = await openKv({ ...options, database });
+    const queue: Scene["queue"] = (line, given) => run(line.replace("DB", database), given);
+    const failed = async () => JSON.parse((await queue("show DB --json")).stdout).failedMessages;
+    await test.step(name, () => step({ kv, client, database, queue, failed }));
+  }
+
+  await test.step("a role sees the queues that it may read, and changes those it may write", async () => {
+    const read = ["deno/db0/'raftkv:queue'/", "deno/db1/'users'/", "deno/db5", "other/"];
+    await client.auth.putRole("some", { read, write: ["deno/db5/"] });
+    const { token } = await client.auth.createToken("some", { roles: ["some"] });
+    const listed = JSON.parse((await run("list --json", {}, token)).stdout);
+    assertEquals(listed.map(({ database }: Scene) => database), ["db0", "db5"]);
+    assertMatch((await run("show db0", {}, token)).stdout, /after 1 attempt/);
+    for (const line of ["retry db0 --all", "discard db0 --all --yes", "show db1"]) {
+      const { code, stdout } = await run(line, {}, token);
+      assertEquals([code, stdout], [1, ""], line);
+    }
+    assertEquals((await run("retry db5 --all", {}, token)).stdout, "retried 1 message\n");
+  });
+});
+
+Deno.test("a full store refuses a retry, keeps its message, and lets it be discarded", async () => {
+  await using site = new InProcessCluster();
+  const { url } = await site.start({ data: ":memory:", "quota-bytes": `${2 ** 20}` });
+  await using kv = await openKv({ endpoints: [url], timeoutMs: 60_000 });
+  const client = site.connect({ url });
+  await failAll(kv, ["a"]);
+  await client.put("large", "v".repeat(1_030_000));
+  await assertRejects(() => client.put("more", 1), Error, "quota");
+  const queue = (line: string) => raftkv(["queue", ...line.split(" "), "--node", url]);
+  const { stdout, stderr } = await queue("retry default --all");
+  assertFalse(stdout);
+  assertMatch(stderr, /quota/);
+  assertEquals((await queue("discard default --all --yes")).stdout, "discarded 1 message\n");
+});

@@ -1,0 +1,172 @@
+// The commands for a directory with the backups of several stores, and for a node without a majority.
+
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { findingsOf } from "@raftkv/core/api/findings";
+import { listScheduled } from "@raftkv/server/backup-files";
+import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
+import { TemporaryDirectory } from "../../../support/harness/temporary_directory.ts";
+import { until } from "../../../support/harness/until.ts";
+import { Hosts, IDS } from "../../../server/membership/hosts.ts";
+import { raftkv } from "../../fake_surroundings.ts";
+import { withNode } from "../../in_process_node.ts";
+
+const [A, B] = ["a".repeat(16), "b".repeat(16)];
+
+/** Returns the name of a backup that was taken on a day of one month. */
+function nameOf(day: number, rest: string): string {
+  return `raftkv-2000010${day}T000000Z-${rest}.backup`;
+}
+
+/** A directory with a backup of each day. */
+function folderWith(...backups: readonly string[]): TemporaryDirectory {
+  const folder = new TemporaryDirectory();
+  backups.forEach((rest, at) => folder.write(nameOf(at + 1, rest), ""));
+  return folder;
+}
+
+const LAST_LINES: readonly (readonly [string, readonly string[], number])[] = [
+  ["a store that began empty, and has passed the lost one", [`9-c1-${A}`, `20-c1-${B}`], 0],
+  ["the same after a store without an id", ["9-c1", `1-c1-${B}`, `20-c1-${B}`], 0],
+  ["an upgrade", ["9-c1", `9-c1-${A}`], 1],
+  ["a restore", [`9-c1-${A}`, `1000000009-c2-${B}`], 1],
+  ["a store that was empty, and its successor", [`1-c1-${A}`, `5-c1-${B}`], 1],
+];
+
+for (const [name, backups, last] of LAST_LINES) {
+  Deno.test(`the list ends with the backup to restore: ${name}`, async () => {
+    using folder = folderWith(...backups);
+    const { stdout, stderr } = await raftkv(["snapshot", "list", folder.path]);
+    assertEquals(stdout.trimEnd().split("/").at(-1), nameOf(last + 1, backups[last]!));
+    assertMatch(
+      stderr,
+      /of 2 stores.* --store\n.*: \d backups? from 2000-.*\n.* up to revision \d+\n$/,
+    );
+  });
+}
+
+Deno.test("--store lists one store, and names the others if it is unknown", async () => {
+  using folder = folderWith("3-c1", `9-c1-${A}`);
+  const list = (store: string) =>
+    raftkv(["snapshot", "list", folder.path, "--store", store, "--json"]);
+  assertEquals(JSON.parse((await list("unknown-c1")).stdout).length, 1);
+  const { code, stdout, stderr } = await list(B);
+  assertEquals(code, 4);
+  assertStringIncludes(stdout + stderr, `unknown-c1, ${A}`);
+});
+
+Deno.test("remove deletes one store's backups, if the user agrees and a later one stays", async () => {
+  using folder = folderWith(`8-c1-${A}`, `9-c1-${A}`, `2-c1-${B}`);
+  const remove = async (...args: string[]) => {
+    const { code } = await raftkv(["snapshot", "remove", folder.path, ...args]);
+    return [code, (await listScheduled(folder.path)).map(({ revision }) => revision)];
+  };
+  assertEquals(await remove("--yes"), [2, [2, 8, 9]]);
+  assertEquals(await remove("--store", A), [2, [2, 8, 9]]);
+  assertEquals(await remove("--store", B, "--yes"), [1, [2, 8, 9]]);
+  assertEquals(await remove("--store", A, "--yes"), [0, [2]]);
+  assertEquals(await remove("--store", B, "--yes", "--force"), [0, []]);
+});
+
+Deno.test("a rollback takes the backups of its own store, then those of the one before", () =>
+  withNode(async ({ kv, command }) => {
+    using folder = new TemporaryDirectory();
+    const { clusterId, storeId } = await until("the id", async () => {
+      const status = await kv.status();
+      return status.storeId !== undefined && status;
+    });
+    const save = async (day: number, rest: string) => {
+      await kv.put("k", day);
+      await command(`snapshot save ${folder.path}/${nameOf(day, `${rest}`)}`);
+    };
+    const rolledBack = async () => {
+      await kv.delete("k");
+      const { code, stderr } = await command(`rollback --all --from ${folder.path} --yes`);
+      return code === 0 ? (await kv.get("k"))?.value : stderr;
+    };
+    await save(1, `900-${clusterId}-${A}`);
+    assertEquals(await rolledBack(), 1);
+    await save(2, `800-${clusterId}-${B}`);
+    assertMatch(`${await rolledBack()}`, /Cannot choose a backup .* stores a+, b+; name a file/);
+    await save(3, `5-${clusterId}-${storeId}`);
+    assertEquals(await rolledBack(), 3);
+    const line = `rollback --all --from ${folder.path} --dry-run`;
+    assertMatch(
+      (await command(line)).stderr,
+      /passed over .* --store\n {2}b+: 1 backup.*\n {2}a+: /,
+    );
+    assertEquals(JSON.parse((await command(`${line} --json`)).stdout).otherStores, [B, A]);
+    assertEquals((await command(`${line} --store ${A}`)).stderr.includes("passed over"), false);
+  }));
+
+Deno.test("the remedies of an empty store beside backups restore the data and end the findings", async () => {
+  await using site = new InProcessCluster();
+  const flags = { "backup-dir": site.path("backups"), "backup-interval-ms": "1000" };
+  const start = async (data: string) => {
+    const node = await site.start({ ...flags, data: site.path(data) });
+    const kv = site.connect(node);
+    const findings = async () => {
+      const status = await until("a backup of this store", async () => {
+        const status = await kv.status();
+        return (status.nodes[0]?.host?.backups?.count ?? 0) > 0 && status;
+      });
+      return findingsOf(status).filter(({ kind }) => kind === "backup");
+    };
+    return { node, kv, findings };
+  };
+  const lost = await start("lost");
+  const { revision } = await lost.kv.put("key", "precious");
+  await until(
+    "its backup",
+    async () => (await lost.kv.status()).backups?.last?.revision === revision,
+  );
+  await lost.node.close();
+
+  const empty = await start("empty");
+  const [finding] = await empty.findings();
+  assertEquals(finding?.level, "critical");
+  await empty.node.close();
+  const restore = /raftkv (snapshot restore \S+) /.exec(finding!.remedy)![1]!.split(" ");
+  const member = ["--id", "n1", "--cluster", `n1=${empty.node.url}`];
+  assertEquals((await raftkv([...restore, "--data", site.path("restored"), ...member])).code, 0);
+
+  const restored = await start("restored");
+  assertEquals((await restored.kv.get("key"))?.value, "precious");
+  const warnings = await restored.findings();
+  assertEquals(warnings.map(({ level }) => level), ["warning", "warning"]);
+  for (const { remedy } of warnings) {
+    const remove = /raftkv (snapshot remove .*) on n1/.exec(remedy)![1]!.split(" ");
+    assertEquals((await raftkv([...remove, "--yes"])).code, 0);
+  }
+  await until("no finding", async () => (await restored.findings()).length === 0);
+});
+
+Deno.test("a node without a majority gives a stale backup to a valid token, and marks it", async () => {
+  await using hosts = new Hosts();
+  const { site } = hosts;
+  await hosts.found("key", IDS);
+  await hosts.stop("n2", "n3");
+  const file = site.path("last.backup");
+  const save = (token: string, ...flags: string[]) =>
+    raftkv(["snapshot", "save", file, "--node", hosts.url("n1"), ...flags], {
+      env: { RAFTKV_CACERT: site.path("ca.crt"), RAFTKV_TOKEN: token },
+    });
+  const [fresh, denied] = await Promise.all([
+    save(site.root, "--timeout", "300ms"),
+    save("wrong", "--stale", "--timeout", "300ms"),
+  ]);
+  assertEquals([fresh.code, denied.code], [1, 1]);
+  assertStringIncludes(fresh.stderr, "--stale saves what one node has");
+  assertStringIncludes((await save(site.root, "--stale")).stdout, "possibly stale");
+  const inspected = JSON.parse((await raftkv(["snapshot", "inspect", file, "--json"])).stdout);
+  assertEquals([inspected.stale, inspected.keys], [true, 1]);
+  const member = ["--id", "n1", "--cluster", `n1=${hosts.url("n1")}`];
+  const restored = await raftkv([
+    "snapshot",
+    "restore",
+    file,
+    "--data",
+    site.path("new"),
+    ...member,
+  ]);
+  assertStringIncludes(restored.stderr, "the backup is possibly stale");
+});

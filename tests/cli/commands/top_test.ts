@@ -1,0 +1,114 @@
+// `raftkv top`, against nodes in this process.
+
+import { assert, assertEquals, assertFalse, assertMatch, assertStringIncludes } from "@std/assert";
+import { FAILURES, type TypeOf } from "@raftkv/core/api";
+import { issue } from "../../../cli/commands/certs/x509.ts";
+import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
+import { Ports } from "../../support/harness/ports.ts";
+import { until } from "../../support/harness/until.ts";
+import { connect, resultOf } from "../../server/ws_client.ts";
+import { raftkv } from "../fake_surroundings.ts";
+
+interface Report {
+  readonly nodes: readonly string[];
+  readonly missing: readonly { readonly endpoint: string; readonly error: string }[];
+  readonly clients: readonly TypeOf<"ClientLoad">[];
+}
+
+function startThree(site: InProcessCluster, { numbers }: Ports) {
+  const members = [1, 2, 3].map((at) => ({ id: `n${at}`, listen: `127.0.0.1:${numbers[at - 1]}` }));
+  const cluster = members.map(({ id, listen }) => `${id}=http://${listen}`).join(",");
+  return Promise.all(members.map((member) => site.start({ ...member, cluster, ...site.closed })));
+}
+
+Deno.test("top adds up all members, each once, and goes on without a leader", async () => {
+  using ports = new Ports();
+  await using site = new InProcessCluster();
+  const nodes = await startThree(site, ports);
+  const { url } = nodes[0]!;
+  const { auth } = site.connect({ url }, { token: site.root });
+  const { token } = await auth.createToken("greedy", { roles: ["root"] });
+  await using sockets = new AsyncDisposableStack();
+  for (const node of nodes) {
+    const socket = sockets.use(await connect(node.url));
+    resultOf(await socket.ask({ op: "authenticate", token }));
+    resultOf(await socket.ask({ op: "watch", key: "a" }));
+  }
+  const operator = await auth.createToken("operator", { roles: ["root"] });
+  const env = { RAFTKV_ENDPOINTS: `${url},${url}/`, RAFTKV_TOKEN: operator.token };
+  const top = (...flags: string[]) => raftkv(["top", ...flags], { env });
+  const summary = async (...flags: string[]) => {
+    const { nodes, missing, clients }: Report = JSON.parse((await top("--json", ...flags)).stdout);
+    const { connections, watches } = clients.find(({ name }) => name === "greedy")!;
+    return [nodes.join(), missing.map(({ endpoint }) => endpoint).join(), connections, watches];
+  };
+  assertEquals(await summary("--timeout", "1m"), ["n1,n2,n3", "", 3, 3]);
+  assertEquals(await summary("--timeout", "1m", "--node", nodes[1]!.url), ["n2", "", 1, 1]);
+
+  const others = nodes.slice(1);
+  for (const node of others) await node.close();
+  const alone = site.connect({ url }, { token: site.root });
+  await until("the leader to be lost", async () => (await alone.health()).leaderId === null);
+  const expected = ["n1", others.map((node) => node.url).join(), 1, 1];
+  await until("the counts", async () => `${await summary("--timeout", "500ms")}` === `${expected}`);
+});
+
+Deno.test("top sorts by requests, and names a node that is too old", async () => {
+  await using site = new InProcessCluster();
+  const { node, token } = await site.withTenant();
+  const error = { code: "route_not_found", message: FAILURES.route_not_found.meaning };
+  await using old = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+    () =>
+      Response.json({ error: { ...error, retryable: false, outcome: "not_applied" } }, {
+        status: 404,
+      }),
+  );
+  const oldUrl = `http://127.0.0.1:${old.addr.port}`;
+  const top = (endpoints: string) =>
+    raftkv(["top", "--endpoints", endpoints, "--timeout", "1m"], {
+      env: { RAFTKV_TOKEN: site.root },
+    });
+  const tenant = site.connect(node, { token });
+  const { code, stdout } = await until("the tenant to come first", async () => {
+    await Promise.all(Array.from({ length: 200 }, () => tenant.get("own/a")));
+    const ran = await top(`${oldUrl},${node.url}`);
+    return ran.stdout.split("\n")[2]?.startsWith("tenant") && ran;
+  });
+  const lines = stdout.trimEnd().split("\n");
+  assertEquals([code, lines[0]], [0, "clients of n1"]);
+  assertMatch(lines[1]!, /^CLIENT +KIND +REQUESTS\/S +CONNECTIONS +WATCHES$/);
+  assertMatch(lines[2]!, /^tenant +token +\d+\.\d +\d+ +0$/);
+  assertStringIncludes(lines.at(-1)!, `not counted: ${oldUrl}: It does not count clients`);
+  const failed = await top(oldUrl);
+  assertEquals([failed.code, failed.stdout], [1, ""]);
+  assertStringIncludes(failed.stderr, "older release");
+});
+
+Deno.test("top fails without the right that lists tokens", async () => {
+  await using site = new InProcessCluster();
+  const { node, token } = await site.withTenant();
+  const { code, stderr } = await raftkv(["top", "--node", node.url, "--timeout", "1m"], {
+    env: { RAFTKV_TOKEN: token },
+  });
+  assertEquals(code, 1);
+  assertStringIncludes(stderr, 'lacks the right "tokens"');
+});
+
+Deno.test("top lets no name control the terminal", async () => {
+  await using site = new InProcessCluster();
+  const node = await site.start(site.tls);
+  const name = "a\x1b[2J\n\x9b\u202eb";
+  const tls = {
+    ca: site.read("ca.crt"),
+    ...issue(site.read("ca.key"), { name, hosts: [], days: 1 }),
+  };
+  assertEquals(await outcomeOf(site.connect(node, { tls }).get("a")), "ok");
+  const line = ["top", "--node", node.url, "--cacert", site.path("ca.crt"), "--timeout", "1m"];
+  for (const flags of [[], ["--json"]]) {
+    const given = { isTerminal: true, env: { NO_COLOR: "1" } };
+    const { stdout } = await raftkv([...line, ...flags], given);
+    assert(stdout.includes(String.raw`"a\u001b[2J\n\u009b\u202eb"`), stdout);
+    assertFalse(["\x1b", "\x9b", "\u202e"].some((control) => stdout.includes(control)));
+  }
+});

@@ -1,0 +1,369 @@
+// Imports of files that other stores, spreadsheets and people write.
+
+import type { Given, Ran } from "../fake_surroundings.ts";
+import { withNode } from "../in_process_node.ts";
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { BadLine } from "../../../cli/failures.ts";
+import type { Format } from "../../../cli/sources/pair.ts";
+import { readCsv } from "../../../cli/sources/csv.ts";
+import { openInput } from "../../../cli/sources/input.ts";
+
+type Content = string | Uint8Array<ArrayBuffer>;
+
+function streamOf(content: Content): ReadableStream<Uint8Array> {
+  const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
+  // Torn in the middle of the first line.
+  return ReadableStream.from([bytes.subarray(0, 3), bytes.subarray(3)]);
+}
+
+/** The format, and each pair as `key=JSON`, with a `!` behind it if it is left out. */
+async function read(content: Content, format?: Format): Promise<readonly string[]> {
+  const input = await openInput(streamOf(content), { format });
+  const pairs = await Array.fromAsync(input.pairs, ({ pair: { key, value, isLeased } }) => {
+    const json = value.encoding === undefined ? value.json : `${value.encoding}${value.json}`;
+    return `${key}=${json}${isLeased === true ? "!" : ""}`;
+  });
+  return [input.format, ...pairs];
+}
+
+/** Runs a dry run against an empty store. */
+async function dryRun(args: readonly string[], given: Given): Promise<Ran> {
+  let ran: Ran | undefined;
+  await withNode(async ({ command }) => {
+    ran = await command(["import", "--dry-run", ...args].join(" "), given);
+  });
+  return ran!;
+}
+
+async function refuses(content: Content, line: number, says: string, format?: Format) {
+  const error = await assertRejects(() => read(content, format), BadLine);
+  assertStringIncludes(error.message, says);
+  assertEquals(error.line, line, error.message);
+}
+
+/** Base64 of a text. */
+const b64 = (text: string) => new TextEncoder().encode(text).toBase64();
+
+Deno.test("objects with a key and a value are read one a line, in an array, or spread out", async () => {
+  const pairs = ["raftkv", "a=1.50", 'ü="x"'];
+  const objects = ['{"key": "a", "value": 1.50, "version": 3}', '{"value": "x", "key": "ü"}'];
+  assertEquals(await read(objects.join("\r\n\n")), pairs);
+  assertEquals(await read(`[${objects.join(",\n")}]`), pairs);
+  assertEquals(await read(objects.join("\n").replaceAll(/([{,])/g, "$1\n  ")), pairs);
+  assertEquals(await read(objects.join("\n"), "raftkv"), pairs);
+  assertEquals(await read('{"key":"a","value":"/w==","encoding":"base64"}'), [
+    "raftkv",
+    'a=base64"/w=="',
+  ]);
+  assertEquals(await read(""), ["raftkv"]);
+  assertEquals(await read("[]\n"), ["raftkv"]);
+});
+
+Deno.test("the names of one object are keys, whatever its values are", async () => {
+  const text = '{\n  "db": {"pool": 12345678901234567890},\n  "a/b": -0, "c": "x"\n}\n';
+  const pairs = ["json", 'db={"pool": 12345678901234567890}', "a/b=-0", 'c="x"'];
+  assertEquals(await read(text), pairs);
+  assertEquals(await read('{"header": "x", "kvs": 1}'), ["json", 'header="x"', "kvs=1"]);
+  assertEquals(await read('{"key": "a", "value": 1}', "json"), ["json", 'key="a"', "value=1"]);
+});
+
+Deno.test("an object that lacks its key or value is no list of names", async () => {
+  await refuses('{"key": "a"}', 1, 'The field "value" is missing');
+  await refuses('{"value": 1}', 1, 'The field "key" is missing');
+  await refuses('{"id": 1, "name": "Ada"}\n{"id": 2, "name": "Alan"}\n', 1, 'The field "key"');
+  await refuses('[{"key": "a", "value": 1},\n {"key": 1, "value": 1}]', 2, 'The field "key"');
+  await refuses('{"key": "a", "value": "00", "encoding": "hex"}', 1, "encoding");
+  await refuses('{"key": "a", "value": "?", "encoding": "base64"}', 1, "base64");
+});
+
+Deno.test("JSON that is cut off or broken is refused with its line", async () => {
+  await refuses('{"key": "a", "value": 1}\n{"key": "b", "val', 2, "Unexpected end of JSON");
+  await refuses('[\n  {"key": "a", "value": "lon', 2, "Unexpected end of JSON");
+  await refuses('\n{\n  "a": 1,\n  "b": nil\n}', 4, "Invalid JSON");
+});
+
+Deno.test("what people write that JSON does not have is named", async () => {
+  const slips = {
+    '"a": 1,': "trailing comma",
+    '"a": [\n1,]': "trailing comma",
+    '"a": 1 // one': "comments are not allowed",
+    '"a": -Infinity': "NaN and Infinity",
+    "'a': 1": "strings and names need double quotes",
+    "a: 1": "strings and names need double quotes",
+  };
+  for (const [slip, says] of Object.entries(slips)) {
+    await refuses(
+      `{"b": "#,]",\n${slip}\n}`,
+      slip.endsWith(",") || slip.endsWith(",]") ? 3 : 2,
+      says,
+    );
+  }
+});
+
+Deno.test("etcd's JSON is read from base64, as a whole or one object a line", async () => {
+  const kv = (key: string, value: string, more = "") =>
+    `{"key":"${b64(key)}","create_revision":2,"mod_revision":3,"version":1${value}${more}}`;
+  const kvs = [
+    kv("config/ö", `,"value":"${b64("Zoë\n")}"`),
+    kv("bytes", ',"value":"iVBORw=="'),
+    kv("empty", ""),
+    kv("session", ',"value":"eA=="', ',"lease":8355481920953168393'),
+  ];
+  const pairs = ["etcd", 'config/ö="Zoë\\n"', 'bytes=base64"iVBORw=="', 'empty=""', 'session="x"!'];
+  assertEquals(await read(`{"header":{"cluster_id":1},"kvs":[${kvs}],"count":4}\n`), pairs);
+  assertEquals(await read(kvs.join("\n")), pairs);
+  assertEquals(await read('{"header":{"cluster_id":1}}'), ["etcd"]);
+  await refuses(`${kvs[0]}\n{"key":"a","value":"b"}`, 2, "Expected a base64 key and value of etcd");
+});
+
+Deno.test("Consul's export is read from base64, of its command and of its HTTP interface", async () => {
+  const value = b64('{"size":8}');
+  const pairs = ["consul", 'db/pool="{\\"size\\":8}"', 'db/=""'];
+  const small =
+    `[{"key":"db/pool","flags":42,"value":"${value}"},{"key":"db/","flags":0,"value":""}]`;
+  assertEquals(await read(small), pairs);
+  assertEquals(await read(small.slice(1, -1).replace("},", "}\n")), pairs);
+  const capital = `[{"LockIndex":0,"Key":"db/pool","Flags":42,"Value":"${value}"},` +
+    '{"LockIndex":0,"Key":"db/","Flags":0,"Value":null}]';
+  assertEquals(await read(capital), pairs);
+  for (const flags of ['"42"', "42.0", "null"]) {
+    assertEquals(await read(small.replace("42", flags)), pairs, "written again by other programs");
+  }
+  const own = '{"key": "a", "flags": 0, "value": "no base64!"}';
+  assertEquals(await read(own), ["raftkv", 'a="no base64!"']);
+  assertEquals(
+    (await read(small.slice(1, -1).replace("},", "}\n"), "raftkv"))[1],
+    `db/pool="${value}"`,
+  );
+});
+
+Deno.test("tables are read with commas, semicolons or tabs, with names above them or without", async () => {
+  const pairs = [
+    "csv",
+    'db.host="a,b;c"',
+    'motd="two\nlines ""'.replace('""', '\\""').replace("\n", "\\n"),
+  ];
+  for (const delimiter of [",", ";", "\t"]) {
+    const rows = [["db.host", '"a,b;c"'], ["motd", '"two\nlines """']];
+    const table = (all: readonly (readonly string[])[]) =>
+      all.map((row) => row.join(delimiter)).join("\r\n");
+    assertEquals(await read(table(rows)), pairs);
+    assertEquals(await read(`${table([["Key", "Value"], ...rows])}\r\n\r\n`), pairs);
+    const wide = [
+      ["value", "comment", "key"],
+      ...rows.map(([key = "", value = ""]) => [value, "", key]),
+    ];
+    assertEquals(await read(table(wide)), pairs);
+  }
+  assertEquals(await read("sep=;\r\na;1\r\n"), ["csv", 'a="1"']);
+  assertEquals(await read("key, value\na, 1.0\n"), ["csv", 'a="1.0"']);
+});
+
+Deno.test("a table whose columns are not certain is refused", async () => {
+  await refuses("a,1;2\nb,3;4\n", 1, "delimiter is ambiguous");
+  await refuses("a,1,x\n", 1, "too many cells");
+  await refuses("b,2\nkey,value\na,1\n", 1, "above the header");
+  await refuses('a,1\n\nb,"cut off\n', 3, "closing quote is missing");
+  await refuses("a,1\nb\n", 2, "no value");
+  await refuses("a,1\n,2\n", 2, "no key");
+});
+
+Deno.test(".env files are read as every program reads them", async () => {
+  const text = `# settings
+export HOST=db.internal   # the old one
+PORT = 5432
+EMPTY=
+HASH='a#b $HOME'
+TEXT="two\\nlines \\"x\\" \\$5"   # quoted
+LINES="one
+two"
+PATH=C:\\dir\\
+`;
+  assertEquals(await read(text), [
+    "env",
+    'HOST="db.internal"',
+    'PORT="5432"',
+    'EMPTY=""',
+    'HASH="a#b $HOME"',
+    'TEXT="two\\nlines \\"x\\" $5"',
+    'LINES="one\\ntwo"',
+    'PATH="C:\\\\dir\\\\"',
+  ]);
+  await refuses("A=1\nB=a#b\n", 2, "The # may be a comment or part of the value");
+  await refuses("A=1\nB=$HOME/x\n", 2, "A $ may refer to a variable");
+  await refuses('A=1\nB="\${HOME}/x"\n', 2, "A $ may refer to a variable");
+  await refuses('A="cut\nB=1\n', 1, "closing quote is missing");
+  await refuses("A=1\nwhat is this\n", 2, "NAME=VALUE");
+});
+
+Deno.test("what redis-cli writes is read if keys and values alternate", async () => {
+  const text = '"motd","l1\\nl2 \\"x\\"","name","Zo\\xc3\\xab","logo","\\x89PNG"\n';
+  const pairs = ["redis", 'motd="l1\\nl2 \\"x\\""', 'name="Zoë"', 'logo=base64"iVBORw=="'];
+  assertEquals(await read(text, "redis"), pairs);
+  await refuses(text, 1, "--format redis");
+  await refuses('"a","b","c"\n', 1, "--format redis");
+  await refuses('"a","b","c"\n', 1, "The last key has no value", "redis");
+  await refuses('"a",NIL\n', 1, "Expected quoted strings", "redis");
+});
+
+Deno.test("etcdctl's plain lines are read only if none can be part of a longer value", async () => {
+  const text = "a\n1\nb\n2,3\n";
+  assertEquals(await read(text, "etcd-simple"), ["etcd-simple", 'a="1"', 'b="2,3"']);
+  await refuses(text, 1, "-w json");
+  await refuses("b\n1\n2\nc\nd\n3\n", 3, "several lines", "etcd-simple");
+  await refuses("b\n1\n2\n", 3, "several lines", "etcd-simple");
+});
+
+Deno.test("YAML, and text that is nothing that is known, are refused with the way", async () => {
+  await refuses("# settings # all\ndb:\n  host: a\n", 1, "--format yaml");
+  await refuses("---\na: 1\n", 1, "--format yaml");
+  await refuses("rubbish", 1, "--format");
+  await refuses('// settings\n{"a": 1}\n', 1, "comments are not allowed");
+});
+
+Deno.test("text is decoded by its byte-order mark, and never by a guess", async () => {
+  const text = '{"key": "zoë", "value": "☃"}\n';
+  const pairs = ["raftkv", 'zoë="☃"'];
+  const utf16 = (isLittle: boolean) => {
+    const view = new DataView(new ArrayBuffer(2 * text.length + 2));
+    view.setUint16(0, 0xfeff, isLittle);
+    for (let at = 0; at < text.length; at++) {
+      view.setUint16(2 * at + 2, text.charCodeAt(at), isLittle);
+    }
+    return new Uint8Array(view.buffer);
+  };
+  assertEquals(await read(`\ufeff${text}`), pairs);
+  assertEquals(await read(utf16(true)), pairs);
+  assertEquals(await read(utf16(false)), pairs);
+  await refuses(utf16(true).slice(2), 1, "UTF-16, without the byte-order mark");
+  await refuses(utf16(true).slice(0, -1), 1, "cut off");
+  const latin = Uint8Array.from('{"key": "a",\n "value": "zoë"}', (each) => each.charCodeAt(0));
+  await refuses(latin, 2, "Byte 14 (0xEB) is not UTF-8");
+});
+
+Deno.test("a value of a megabyte is read in every format", async () => {
+  const large = 'a\\"'.repeat(300_000);
+  const value = JSON.stringify(large);
+  const texts: readonly (readonly [string, Format])[] = [
+    [`{"key":"k","value":${value}}`, "raftkv"],
+    [`{"k":${value}}`, "json"],
+    [`k,"${large.replaceAll('"', '""')}"`, "csv"],
+    [`k='${large}'`, "env"],
+    [`"k","${large.replaceAll(/["\\]/g, "\\$&")}"`, "redis"],
+    [`k\n${large}\n`, "etcd-simple"],
+  ];
+  for (const [text, format] of texts) {
+    assertEquals((await read(text, format))[1] === `k=${value}`, true, format);
+  }
+});
+
+Deno.test("a CSV value is read whole, under its key", async () => {
+  const values = {
+    'key, value\nk, "one, two"\n': "one, two",
+    '"key" , "value"\r\nk," padded "\r\n': " padded ",
+    "name,key,value\nA label,k,v\n": "v",
+    ",key,value\n0,k,v\n": "v",
+    'k,{"size":8}': '{"size":8}',
+    'k,"""quoted"" word"': '"quoted" word',
+    'k,"a\r\nb"\r\n': "a\r\nb",
+    'k,"a\nkey; value\nb;c "\n': "a\nkey; value\nb;c ",
+    "key;value\nk;1,5\n": "1,5",
+  };
+  for (const [text, value] of Object.entries(values)) {
+    assertEquals(await read(text), ["csv", `k=${JSON.stringify(value)}`], text);
+  }
+  assertEquals(await read("a,1,,\nb,2,,\n"), ["csv", 'a="1"', 'b="2"']);
+});
+
+Deno.test("a line is refused if only a part of its value might be stored", async () => {
+  for (const text of ["key,value\nk,1,2", "key,value,\nk,1,2", "key,value\nk,1,", "a,1\nk,1,"]) {
+    await refuses(text, 2, "too many cells");
+  }
+  await refuses('key,value,note\nk, "one, two"', 2, "quoted cell");
+  await refuses('a,"1\r\n2"\r\n\r\nb,"open\r\nc,"3"', 4, "quoted cell");
+  await refuses("key,value,value\nk,1,2", 1, "Two columns");
+  for (const text of ["A=#00f", "A = #00f", 'A={"b": "c #d"}', "A=b\\ #c"]) {
+    await refuses(text, 1, "put the value in quotes");
+  }
+  assertEquals(await read("A= # unset\nB=1 #one"), ["env", 'A=""', 'B="1"']);
+  await refuses('A="b"#c', 1, "closing quote");
+  await refuses('{"key": "k", "value": 1, "value": 2}', 1, "twice");
+  await refuses('"k","C:\\dir"', 1, "Expected quoted strings", "redis");
+});
+
+Deno.test("a title above a CSV header is skipped with a note", async () => {
+  for (const title of ["Settings", "Settings;", "Export: May, 3"]) {
+    const stdin = `${title}\n\nkey;value\na;1\n`;
+    const { stdout, stderr } = await dryRun(["-"], { stdin });
+    assertEquals(stdout, "a = 1\nwould store 1 pair, read as csv\n");
+    assertEquals(stderr, "note: skipped line 1, a title above the header\n");
+  }
+});
+
+Deno.test("blank lines in a Redis export and CRLF in etcd's lines are not data", async () => {
+  assertEquals(await read('\n"a","1"\r\n\r\n"b",""\n\n', "redis"), ["redis", 'a="1"', 'b=""']);
+  assertEquals(await read("\n", "redis"), ["redis"]);
+  assertEquals(await read("a\r\n1\n\n", "etcd-simple"), ["etcd-simple", 'a="1"']);
+  assertEquals(await read("a\n1\r\n", "etcd-simple"), ["etcd-simple", 'a="1\\r"']);
+});
+
+Deno.test("a title or another delimiter in the values does not cost an error for each CSV row", () => {
+  const errorsIn = (text: string) => {
+    const { captureStackTrace } = Error;
+    let count = 0;
+    Error.captureStackTrace = () => void (count += 1);
+    try {
+      readCsv(text);
+      return count;
+    } finally {
+      Error.captureStackTrace = captureStackTrace;
+    }
+  };
+  const rows = `${"k".repeat(100)};1,5\n`.repeat(50);
+  for (const head of ["Prices\nkey;value\n", "key;value\n", "a;1\n"]) {
+    assertEquals(errorsIn(head + rows + rows), errorsIn(head + rows), head);
+  }
+});
+
+Deno.test("properties have the separators, escapes and continued lines of Java", async () => {
+  const lines = ["! c", "a\\ b : x\\=\\u00df #1 ", 'c "${d}"', "e=1,\\", "   2", "f"];
+  const pairs = ["properties", 'a b="x=ß #1 "', 'c="\\"${d}\\""', 'e="1,2"', 'f=""'];
+  for (const end of ["\n", "\r\n", "\r"]) {
+    assertEquals(await read(lines.join(end), "properties"), pairs);
+  }
+  await refuses("# \\u\na=\\\\u\nb=C:\\users", 3, "four hexadecimal digits", "properties");
+  await refuses("a=1\n=2", 2, "key is empty", "properties");
+});
+
+Deno.test("properties are ISO-8859-1 unless they are UTF-8, or seem to be something else", async () => {
+  const file = (...value: number[]) => Uint8Array.of(0x61, 0x3d, ...value);
+  assertEquals(await read(file(0xe4), "properties"), ["properties", 'a="ä"']);
+  assertEquals(await read(file(0xc3, 0xa4), "properties"), ["properties", 'a="ä"']);
+  await refuses(file(0x80), 1, "not UTF-8", "properties");
+  await refuses(file(0xc3, 0xa4, 0xe4), 1, "not UTF-8", "properties");
+});
+
+Deno.test("properties are known by the name of the file, and in a pipe they get a note", async () => {
+  const text = "a=b\\:c\n";
+  const given = { stdin: text, files: { "x.properties": text } };
+  const run = (...args: string[]) => dryRun(args, given);
+  assertStringIncludes((await run("x.properties")).stdout, "a = b:c");
+  assertStringIncludes((await run("x.properties", "--format", "env")).stdout, "a = b\\:c");
+  assertStringIncludes((await run("-")).stderr, "--format properties");
+});
+
+Deno.test("properties get a note for a backslash that may not be meant as an escape", async () => {
+  const args = ["-", "--format", "properties"];
+  const noteOf = async (line: string) => (await dryRun(args, { stdin: `a=1\n${line}` })).stderr;
+  for (const line of [String.raw`b=C:\temp\new`, String.raw`b=\d+\.`, String.raw`b="\\\x"`]) {
+    assertStringIncludes(await noteOf(line), "backslash in line 2");
+  }
+  for (const line of [String.raw`b=C\:\\temp`, String.raw`b=\u00e9\=`, "b=1,\\\n  2", "# \\t"]) {
+    assertEquals(await noteOf(line), "", line);
+  }
+});
+
+Deno.test("properties in quotes get a note, since a .env file would lose them", async () => {
+  const args = ["-", "--format", "properties"];
+  assertStringIncludes((await dryRun(args, { stdin: 'a=1\nb="2"' })).stderr, "quotes in line 2");
+});

@@ -1,0 +1,89 @@
+import { assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
+import { readYaml } from "../../../cli/sources/yaml.ts";
+import { BadLine } from "../../../cli/failures.ts";
+import { run } from "../../../tools/run.ts";
+import { MAIN } from "../../support/harness/served_node.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { withNode } from "../in_process_node.ts";
+
+const read = (text: string) => readYaml(text).map(({ key, value }) => `${key}=${value.json}`);
+
+Deno.test("YAML keeps the digits of numbers, and the text of names and words", () => {
+  const cases = {
+    "a: 12345678901234567890\nb: 1.10\nc: -1e3": ["a=12345678901234567890", "b=1.10", "c=-1e3"],
+    "a: no\nb: '01234'\nc: 2024-01-02\nd: 22:22": [
+      'a="no"',
+      'b="01234"',
+      'c="2024-01-02"',
+      'd="22:22"',
+    ],
+    "01: True\n1.0: ~\nnull:\n__proto__: 1": ["01=true", "1.0=null", "null=null", "__proto__=1"],
+    "a:\r\n  2: [x, {y: 1}]\r\n  1: |\r\n    l\r\n": ['a={"2":["x",{"y":1}],"1":"l\\n"}'],
+    "a: &x {p: 1, q: 2}\nb: {<<: *x, q: 3}": ['a={"p":1,"q":2}', 'b={"q":3,"p":1}'],
+    "a: &x {p: 1}\nb: {<<: [*x, {p: 2, r: 3}]}": ['a={"p":1}', 'b={"p":1,"r":3}'],
+    "# old Mac\ra: 1\rb: 2\r": ["a=1", "b=2"],
+    "a: !!str 007": ['a="007"'],
+    "# nothing\n": [],
+  };
+  for (const [text, pairs] of Object.entries(cases)) assertEquals(read(text), pairs);
+});
+
+Deno.test("YAML that JSON would change is refused with its line, and without its value", () => {
+  const levels = Array.from(
+    { length: 30 },
+    (_, at) => `k${at + 1}: &a${at + 1} [*a${at}, *a${at}]`,
+  );
+  const cases = {
+    "b: 01234": "quotes",
+    "b: [0x1F]": "quotes",
+    "b: +49301234": "quotes",
+    "b: 123e4567": "quotes",
+    "b: .inf": "quotes",
+    "b: !secret hunter2": "tag",
+    "b: !!binary aHVudGVyMg==": "tag",
+    'b: "hunter2\\q"': "escape",
+    "b: *hunter2": "alias",
+    "b: &b [*b]": "alias",
+    "b: {{ name }}": "template",
+    "a: 2": "twice",
+    "---\nb: 1": "several",
+    "\tb: 1": "Invalid YAML",
+  };
+  for (const [line, says] of Object.entries(cases)) {
+    const error = assertThrows(() => read(`a: 1\n${line}`), BadLine, says);
+    assertEquals([error.line, error.message.includes("hunter2")], [2, false], line);
+  }
+  assertThrows(() => read("%YAML 1.1\n---\na: no"), BadLine, "quotes");
+  assertThrows(() => read("- a"), BadLine, "one mapping");
+  assertThrows(() => read(["k0: &a0 x", ...levels].join("\n")), BadLine, "expand");
+  assertThrows(() => read(`a: ${"[".repeat(50_000)}${"]".repeat(50_000)}`), BadLine);
+});
+
+Deno.test("a file's name chooses YAML only if no other format is detected", () =>
+  withNode(async ({ kv, command }) => {
+    const files = { "a.yaml": "db:\n  port: 5432\n", "b.YML": "{b: 1}", "c.yaml": "c=3\n" };
+    for (const name of ["a.yaml", "b.YML"]) {
+      assertMatch((await command(`import ${name}`, { files })).stdout, /read as yaml\n/);
+    }
+    assertStringIncludes((await command("import c.yaml", { files })).stderr, "read as env");
+    await command("import - --format yaml", { stdin: "d: four" });
+    const values = await Array.fromAsync(kv.list(), ({ value }) => value);
+    assertEquals(values, [1, "3", "four", { port: 5432 }]);
+  }));
+
+Deno.test("the parser of YAML needs no variable, and prints nothing for one", async () => {
+  using files = new TemporaryDirectory();
+  const line = [
+    MAIN,
+    "import",
+    files.write("a.yaml", "a: secret"),
+    "--dry-run",
+    "--json",
+    "--skip=1",
+  ];
+  for (const permission of ["--allow-env=RAFTKV_*,NO_*,WS_*", "--allow-env"]) {
+    const args = ["run", "--no-prompt", "--allow-read", permission, ...line];
+    const { stdout, stderr } = await run(Deno.execPath(), args, { env: { LOG_STREAM: "1" } });
+    assertEquals(stdout, '{"count":0,"leased":0,"format":"yaml"}\n', stderr);
+  }
+});

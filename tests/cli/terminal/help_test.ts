@@ -1,0 +1,108 @@
+import { examplesOf, walk } from "../../../cli/command.ts";
+import { assert, assertEquals } from "@std/assert";
+import { COMMAND_NAMES, loadCommands } from "../../../cli/commands.ts";
+import { raftkv } from "../fake_surroundings.ts";
+import { parseCommandLine } from "../parse.ts";
+
+const COMMANDS = await loadCommands();
+
+Deno.test("the help names every command", async () => {
+  const { code, stdout } = await raftkv(["--help"]);
+  assertEquals(code, 0);
+  for (const { name, summary } of COMMANDS) {
+    assert(stdout.includes(`  ${name}`) && stdout.replaceAll(/\s+/g, " ").includes(summary), name);
+  }
+  for (const line of stdout.split("\n")) assert(line.length <= 80, line);
+  assertEquals((await raftkv([])).stdout, stdout);
+  assertEquals((await raftkv(["help"])).stdout, stdout);
+  assertEquals((await raftkv(["-h"])).stdout, stdout);
+});
+
+Deno.test("every command has help with an example, under two spellings, whatever else is wrong", async () => {
+  for (const { path, command } of walk(COMMANDS)) {
+    const [words, examples] = [path.split(" "), examplesOf(command)];
+    const { code, stdout } = await raftkv([...words, "--help", "--bogus"]);
+    assertEquals(code, 0);
+    assert(stdout.includes(`Usage: raftkv ${path} `), path);
+    assert(examples.length > 0 || words.length > 1, path);
+    for (const { line } of examples) assert(stdout.includes(line), line);
+    assertEquals((await raftkv(["help", ...words])).stdout, stdout);
+    // A line to be pasted is not broken; everything else fits a terminal.
+    for (const line of stdout.split("\n")) {
+      assert(line.length <= 80 || examples.some((example) => line.includes(example.line)), line);
+    }
+  }
+});
+
+Deno.test("the help of a subcommand lists only its own flags", async () => {
+  assert((await raftkv(["member", "add", "--help"])).stdout.includes("--learner"));
+  assert(!(await raftkv(["member", "list", "--help"])).stdout.includes("--learner"));
+});
+
+Deno.test("every example is a line the program understands", async () => {
+  for (const command of COMMANDS) {
+    for (const { line, meaning } of examplesOf(command)) {
+      assert(meaning !== "", line);
+      const own = line.split("|").filter((part) => part.trim().startsWith("raftkv "));
+      assert(own.length > 0, line);
+      for (const part of own) await parseCommandLine(part.trim());
+    }
+  }
+});
+
+Deno.test("an unknown command is wrong usage, with a guess at what was meant", async () => {
+  assertEquals(await raftkv(["stauts"]).then(({ code, stderr }) => ({ code, stderr })), {
+    code: 2,
+    stderr: 'error: Unknown command "stauts"; did you mean status? (see raftkv --help)\n',
+  });
+  assertEquals((await raftkv(["help", "frobnicate"])).code, 2);
+  const json = await raftkv(["frobnicate", "--json"]);
+  assertEquals(JSON.parse(json.stderr), {
+    error: {
+      code: "usage",
+      message: 'Unknown command "frobnicate"',
+      retryable: false,
+      outcome: "not_applied",
+    },
+  });
+});
+
+Deno.test("what other tools call a command leads to its name here", async () => {
+  const { stderr } = await raftkv(["set", "a", "b"]);
+  assertEquals(stderr, 'error: Unknown command "set"; did you mean put? (see raftkv --help)\n');
+  for (const [foreign, own] of Object.entries({ rm: "del", backup: "snapshot", ping: "health" })) {
+    assert((await raftkv([foreign])).stderr.includes(`did you mean ${own}?`), foreign);
+  }
+});
+
+Deno.test("wrong usage of a command points to that command's help", async () => {
+  const { code, stderr } = await raftkv(["get"]);
+  assertEquals(code, 2);
+  assertEquals(stderr, "error: Too few arguments: raftkv get KEY (see raftkv get --help)\n");
+  assertEquals((await raftkv(["get", "a", "--timeout", "soon"])).code, 2);
+});
+
+Deno.test("the version is that of the package", async () => {
+  const meta: { version: string } = JSON.parse(await Deno.readTextFile("cli/deno.json"));
+  assertEquals((await raftkv(["version"])).stdout, `raftkv ${meta.version}\n`);
+  assertEquals((await raftkv(["--version"])).stdout, `raftkv ${meta.version}\n`);
+  assertEquals(JSON.parse((await raftkv(["version", "--json"])).stdout).version, meta.version);
+});
+
+Deno.test("the help has groups and fits a terminal of 60 columns", async () => {
+  assert((await raftkv([])).stdout.includes("\nAccess:\n  auth "));
+  const examples = COMMANDS.flatMap(examplesOf);
+  for (const { path } of [{ path: "help" }, ...walk(COMMANDS)]) {
+    const { stdout } = await raftkv([...path.split(" "), "--help"], {
+      isTerminal: true,
+      columns: 60,
+    });
+    for (const line of stdout.split("\n")) {
+      assert(line.length <= 60 || examples.some((example) => line.includes(example.line)), line);
+    }
+  }
+});
+
+Deno.test("each command is listed under its own name", () => {
+  assertEquals(COMMANDS.map(({ name }) => name), COMMAND_NAMES);
+});
