@@ -2,6 +2,7 @@
 
 import type { Output } from "./terminal/output.ts";
 import type { CliContext } from "./context.ts";
+import type { CommonFlag } from "./parse/common_flags.ts";
 
 /** A flag a command understands. */
 export interface Flag {
@@ -11,6 +12,15 @@ export interface Flag {
   readonly value?: string;
   readonly summary: string;
 }
+
+/** The names of the switches among some flags. */
+export type SwitchName<F extends Flag> = Exclude<F, { readonly value: string }>["name"];
+
+/** The names of those flags that take a value. */
+export type OptionName<F extends Flag> = Extract<F, { readonly value: string }>["name"];
+
+/** The name of a flag with a value that every command has. */
+export type CommonOption = OptionName<CommonFlag>;
 
 /** A command line that works as it is, and its meaning. */
 export interface Example {
@@ -55,14 +65,32 @@ export interface LeafCommand extends Described {
   /**
    * Runs the command; resolves to a code of `EXIT`, or to the exit code of a program that it ran.
    */
-  run(invocation: Invocation, ...positionals: string[]): Promise<number>;
+  readonly run: Run<string, string>;
 }
 
-/** A parsed command line, and the output and environment of the program. */
-export interface Invocation {
+type Run<Switch extends string, Option extends string> = (
+  invocation: Invocation<Switch, Option>,
+  ...positionals: string[]
+) => Promise<number>;
+
+/** Returns a command. The compiler refuses it if `run` reads a flag that `flags` does not list. */
+export function defineCommand<const F extends Flag = never>(
+  command: Omit<LeafCommand, "flags" | "run"> & {
+    readonly flags?: readonly F[] | (() => Promise<readonly F[]>);
+    readonly run: NoInfer<Run<SwitchName<F>, OptionName<F>>>;
+  },
+): LeafCommand {
+  return command;
+}
+
+/**
+ * A parsed command line, and the output and environment of the program. A function names the flags that
+ * it reads, apart from the common ones: `Invocation<"yes", "format">`.
+ */
+export interface Invocation<Switch extends string = never, Option extends string = never> {
   /** The arguments after the command's name. */
   readonly positionals: readonly string[];
-  readonly flags: FlagValues;
+  readonly flags: FlagValues<Switch, Option>;
   readonly output: Output;
   readonly context: CliContext;
   /** Loads all commands of the program. */
@@ -78,13 +106,13 @@ export interface WrongLine extends Pick<Invocation, "output" | "context"> {
 }
 
 /** Values of the flags that were given. */
-export interface FlagValues {
+export interface FlagValues<Switch extends string = never, Option extends string = never> {
   /** Whether a switch was given. */
-  has(name: string): boolean;
+  readonly has: (name: Switch | SwitchName<CommonFlag>) => boolean;
   /** The value of a flag, the last one if it was repeated. */
-  get(name: string): string | undefined;
+  readonly get: (name: Option | CommonOption) => string | undefined;
   /** All values of a flag. */
-  all(name: string): readonly string[];
+  readonly all: (name: Option | CommonOption) => readonly string[];
 }
 
 /** A command with its place in the tree. */

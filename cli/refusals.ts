@@ -17,7 +17,7 @@ const SUBJECT_FLAGS: Readonly<Partial<Record<KvErrorCode, string>>> = {
 /** Puts the command and its subject before a refusal whose message names neither. */
 export function withSubject(
   error: unknown,
-  { path, positionals, flags }: Pick<Invocation, "positionals" | "flags"> & {
+  { path, positionals, flags }: Pick<Invocation<never, string>, "positionals" | "flags"> & {
     readonly path: string;
   },
 ): unknown {

@@ -13,7 +13,7 @@ import { variableToken } from "./connect/credentials.ts";
 const TTL_SECONDS_DEFAULT = 15;
 
 /** The flags of `lock` and `elect`. */
-export const HOLDING_FLAGS: readonly Flag[] = [
+export const HOLDING_FLAGS = [
   {
     name: "ttl",
     value: "TIME",
@@ -24,7 +24,7 @@ export const HOLDING_FLAGS: readonly Flag[] = [
     value: "TIME",
     summary: "stop waiting after this time, such as 500ms, 5s or 2m (default: never)",
   },
-];
+] as const satisfies readonly Flag[];
 
 /** A lock or an election, and the program that needs it. */
 export interface Holding {
@@ -42,7 +42,10 @@ export interface Holding {
  * Waits for the lock or election, runs the program, releases it; returns the program's exit code.
  * Fails instead if the claim was lost meanwhile.
  */
-export async function runWhileHolding(invocation: Invocation, holding: Holding): Promise<number> {
+export async function runWhileHolding(
+  invocation: Invocation<never, "ttl" | "wait">,
+  holding: Holding,
+): Promise<number> {
   const { output, context } = invocation;
   if (hasFlagsAfter(holding.program, context.args)) {
     await output.note("flags after PROGRAM go to raftkv; to pass them on, put -- before PROGRAM");
@@ -111,7 +114,7 @@ function runHeld(invocation: Invocation, { claim, stop, holding }: Held): Promis
   });
 }
 
-function claimOptions({ flags }: Invocation): ClaimOptions {
+function claimOptions({ flags }: Invocation<never, "ttl" | "wait">): ClaimOptions {
   const ttl = secondsIn(flags, "ttl");
   const timeoutMs = durationMsIn(flags, "wait");
   return {

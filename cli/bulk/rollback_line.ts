@@ -16,7 +16,14 @@ export interface RollbackLine {
 }
 
 /** The flags that choose a cluster and open it. Without them, the line could change another cluster. */
-const CONNECTION_FLAGS = ["endpoints", "node", "token-file", "cacert", "client-cert", "client-key"];
+const CONNECTION_FLAGS = [
+  "endpoints",
+  "node",
+  "token-file",
+  "cacert",
+  "client-cert",
+  "client-key",
+] as const;
 
 /**
  * Returns the command, quoted for a POSIX shell.

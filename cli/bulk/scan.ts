@@ -24,7 +24,7 @@ export interface ScanPlan {
 
 /** Plans a scan. Its own requests have the usual timeout, so that a command without a node fails soon. */
 export async function planScan(
-  invocation: Invocation,
+  invocation: Invocation<"stale", "at">,
   { client, argument }: { readonly client: Client; readonly argument: string },
 ): Promise<ScanPlan> {
   const { flags, output } = invocation;

@@ -12,8 +12,6 @@ import {
   REVISIONS_SLACK,
 } from "@raftkv/core/internal";
 import type { Invocation } from "../command.ts";
-import { CommandFailure } from "../failures.ts";
-import { confirm, mayAsk } from "../terminal/confirm.ts";
 
 /** The fields about the undo in the JSON of a result. */
 export interface Undoable {
@@ -106,30 +104,6 @@ export class UndoCheck {
       ? "lost"
       : "kept";
     return this.#fate === "kept" ? null : `${WARNINGS[this.#fate]}; ${await this.#backup()}`;
-  }
-
-  /**
-   * Warns if the history will lose revisions. A person is asked, and a script continues.
-   *
-   * @param options `subject` tells the person in a sentence what the command is about to do.
-   * @throws {CommandFailure} if the person does not agree
-   */
-  async agree(
-    change: Footprint | "compacts" | null,
-    { subject, signal }: { readonly subject: string; readonly signal?: AbortSignal },
-  ): Promise<void> {
-    const invocation = this.#invocation;
-    const warning = await this.forecast(change);
-    if (warning === null) return;
-    if (!mayAsk(invocation)) return await invocation.output.note(warning);
-    const stopped = new Promise<false>((resolve) => {
-      if (signal?.aborted) resolve(false);
-      signal?.addEventListener("abort", () => resolve(false), { once: true });
-    });
-    const explanation = `${subject}\nwarning: ${warning}`;
-    const answer = confirm(invocation, { explanation, word: "yes" });
-    if (await Promise.race([answer, stopped])) return;
-    throw new CommandFailure("Nothing was changed", { code: "not_agreed" });
   }
 
   /** Looks at the history now and then while a change of unknown size is written, and warns once. */

@@ -1,6 +1,6 @@
 // `raftkv audit`: shows who changed what.
 
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure, reasonOf } from "../failures.ts";
@@ -14,32 +14,37 @@ export const auditCommand: Command = {
     "While auditing is enabled, every node appends a line of JSON for each change to audit.log in " +
     "its data directory. The line has the time, token, address and key, but never a value.",
   ],
-  subcommands: [{
-    name: "enable",
-    summary: "Start recording changes",
-    ignoresArgument: true,
-    examples: [{ line: "raftkv audit enable", meaning: "Record changes from now on" }],
-    run: (invocation) => turn(invocation, true),
-  }, {
-    name: "disable",
-    summary: "Stop recording changes",
-    ignoresArgument: true,
-    run: (invocation) => turn(invocation, false),
-  }, {
-    name: "log",
-    summary: "Print the audit log",
-    ignoresArgument: true,
-    flags: [{ name: "since", value: "WHEN", summary: "print only the lines from then on" }],
-    details: [MOMENT_HELP],
-    examples: [{ line: "raftkv audit log", meaning: "Print the recorded changes" }],
-    run: log,
-  }, {
-    name: "key",
-    summary: "Show who last changed a key",
-    usage: "KEY",
-    arity: [1, 1],
-    run: key,
-  }],
+  subcommands: [
+    defineCommand({
+      name: "enable",
+      summary: "Start recording changes",
+      ignoresArgument: true,
+      examples: [{ line: "raftkv audit enable", meaning: "Record changes from now on" }],
+      run: (invocation) => turn(invocation, true),
+    }),
+    defineCommand({
+      name: "disable",
+      summary: "Stop recording changes",
+      ignoresArgument: true,
+      run: (invocation) => turn(invocation, false),
+    }),
+    defineCommand({
+      name: "log",
+      summary: "Print the audit log",
+      ignoresArgument: true,
+      flags: [{ name: "since", value: "WHEN", summary: "print only the lines from then on" }],
+      details: [MOMENT_HELP],
+      examples: [{ line: "raftkv audit log", meaning: "Print the recorded changes" }],
+      run: log,
+    }),
+    defineCommand({
+      name: "key",
+      summary: "Show who last changed a key",
+      usage: "KEY",
+      arity: [1, 1],
+      run: key,
+    }),
+  ],
 };
 
 async function turn(invocation: Invocation, audit: boolean): Promise<ExitCode> {
@@ -49,7 +54,7 @@ async function turn(invocation: Invocation, audit: boolean): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-async function log(invocation: Invocation): Promise<ExitCode> {
+async function log(invocation: Invocation<never, "since">): Promise<ExitCode> {
   const since = momentIn(invocation.flags, "since");
   await using client = connectFor(invocation, { isInOrder: true });
   const point = since && await pointOf(client, since);

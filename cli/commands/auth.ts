@@ -1,7 +1,7 @@
 // `raftkv auth`: makes a cluster require tokens.
 
 import { KvError } from "@raftkv/client";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure } from "../failures.ts";
@@ -11,28 +11,32 @@ export const authCommand: Command = {
   name: "auth",
   summary: "Enable, disable or check authentication",
 
-  subcommands: [{
-    name: "enable",
-    summary: "Enable authentication",
-    details: [
-      "Every node then refuses requests without a valid token. If you have no token yet, the " +
-      "command creates the token root, which has all permissions, and prints it once. To avoid " +
-      "an outage, first give your programs their tokens (raftkv role, raftkv token).",
-    ],
-    run: enable,
-  }, {
-    name: "disable",
-    summary: "Disable authentication, but keep roles and tokens",
-    run: disable,
-  }, {
-    name: "status",
-    summary: "Show whether authentication is enabled, and your token",
-    examples: [{
-      line: "raftkv auth status",
-      meaning: "Show whether tokens are required, and your own",
-    }],
-    run: status,
-  }],
+  subcommands: [
+    defineCommand({
+      name: "enable",
+      summary: "Enable authentication",
+      details: [
+        "Every node then refuses requests without a valid token. If you have no token yet, the " +
+        "command creates the token root, which has all permissions, and prints it once. To avoid " +
+        "an outage, first give your programs their tokens (raftkv role, raftkv token).",
+      ],
+      run: enable,
+    }),
+    defineCommand({
+      name: "disable",
+      summary: "Disable authentication, but keep roles and tokens",
+      run: disable,
+    }),
+    defineCommand({
+      name: "status",
+      summary: "Show whether authentication is enabled, and your token",
+      examples: [{
+        line: "raftkv auth status",
+        meaning: "Show whether tokens are required, and your own",
+      }],
+      run: status,
+    }),
+  ],
 };
 
 async function enable(invocation: Invocation): Promise<ExitCode> {

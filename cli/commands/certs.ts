@@ -1,12 +1,12 @@
 // `raftkv certs`: creates the files for TLS and authentication.
 
-import type { Command } from "../command.ts";
+import { type Command, defineCommand } from "../command.ts";
 import { EXIT } from "../exit_code.ts";
 import { parseDays } from "../parse/units.ts";
 import { UsageError } from "../failures.ts";
 
 /** Writes certificates, a secret and a root token. */
-export const certsCommand: Command = {
+export const certsCommand: Command = defineCommand({
   name: "certs",
   summary: "Create certificates, a secret and a root token for a cluster",
   usage: "DIR [NAME=HOSTS…]",
@@ -46,4 +46,4 @@ export const certsCommand: Command = {
     await output.result({ json, text: lines.join("\n") });
     return EXIT.ok;
   },
-};
+});

@@ -5,13 +5,13 @@ import { ClusterPrinter, describeCluster } from "./cluster/printer.ts";
 import { DATA_DEFAULT, planCluster } from "./cluster/plan.ts";
 import { ClusterFailed, Supervisor } from "./cluster/supervisor.ts";
 import { nodePath } from "../builtins.ts";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { CommandFailure } from "../failures.ts";
 import { checkNotInProject, nodesBelow } from "./cluster/node_directories.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 
 /** Starts nodes, waits for a leader, and keeps them running until it is stopped. */
-export const clusterCommand: Command = {
+export const clusterCommand: Command = defineCommand({
   name: "cluster",
   summary: "Run a cluster of three nodes on this machine",
   flags: [
@@ -40,9 +40,11 @@ export const clusterCommand: Command = {
     },
   ],
   run: cluster,
-};
+});
 
-async function cluster(invocation: Invocation): Promise<ExitCode> {
+async function cluster(
+  invocation: Invocation<never, "cors-origin" | "data" | "nodes" | "ports">,
+): Promise<ExitCode> {
   const { flags, output, context } = invocation;
   const { readMemoryLimits } = await import("@raftkv/server/memory");
   // The task finds the same cluster from every folder.

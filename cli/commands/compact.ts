@@ -1,12 +1,12 @@
 // `raftkv compact`: deletes old revisions.
 
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { isBeforeHistory, MOMENT_HELP, parseMoment, revisionAt } from "../parse/moment.ts";
 
 /** Deletes the history before a revision. */
-export const compactCommand: Command = {
+export const compactCommand: Command = defineCommand({
   name: "compact",
   summary: "Delete the history before a revision",
   usage: "WHEN",
@@ -18,7 +18,7 @@ export const compactCommand: Command = {
   ],
   examples: [{ line: "raftkv compact 1200", meaning: "Delete the history before revision 1200" }],
   run: compact,
-};
+});
 
 async function compact(invocation: Invocation, text: string): Promise<ExitCode> {
   const moment = parseMoment(text, "WHEN");

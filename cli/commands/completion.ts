@@ -1,6 +1,6 @@
 // `raftkv completion`: prints completion scripts for shells.
 
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import * as scripts from "./completion/scripts.ts";
 import { EXIT } from "../exit_code.ts";
 
@@ -9,33 +9,37 @@ export const completionCommand: Command = {
   name: "completion",
   summary: "Print a completion script for a shell",
 
-  subcommands: [{
-    name: "bash",
-    summary: "Print the script for bash",
-    details: [
-      "Add source <(raftkv completion bash) to ~/.bashrc.",
-    ],
-    examples: [{
-      line: "raftkv completion bash > raftkv.bash",
-      meaning: "Write the script to a file",
-    }],
-    run: (invocation) => print(invocation, "bash"),
-  }, {
-    name: "zsh",
-    summary: "Print the script for zsh",
-    details: [
-      "Add source <(raftkv completion zsh) to ~/.zshrc, after compinit.",
-    ],
-    run: (invocation) => print(invocation, "zsh"),
-  }, {
-    name: "fish",
-    summary: "Print the script for fish",
-    examples: [{
-      line: "raftkv completion fish > ~/.config/fish/completions/raftkv.fish",
-      meaning: "Enable completion in fish",
-    }],
-    run: (invocation) => print(invocation, "fish"),
-  }],
+  subcommands: [
+    defineCommand({
+      name: "bash",
+      summary: "Print the script for bash",
+      details: [
+        "Add source <(raftkv completion bash) to ~/.bashrc.",
+      ],
+      examples: [{
+        line: "raftkv completion bash > raftkv.bash",
+        meaning: "Write the script to a file",
+      }],
+      run: (invocation) => print(invocation, "bash"),
+    }),
+    defineCommand({
+      name: "zsh",
+      summary: "Print the script for zsh",
+      details: [
+        "Add source <(raftkv completion zsh) to ~/.zshrc, after compinit.",
+      ],
+      run: (invocation) => print(invocation, "zsh"),
+    }),
+    defineCommand({
+      name: "fish",
+      summary: "Print the script for fish",
+      examples: [{
+        line: "raftkv completion fish > ~/.config/fish/completions/raftkv.fish",
+        meaning: "Enable completion in fish",
+      }],
+      run: (invocation) => print(invocation, "fish"),
+    }),
+  ],
 };
 
 async function print(

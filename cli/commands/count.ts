@@ -1,6 +1,6 @@
 // `raftkv count`: counts keys.
 
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { prefixIn } from "../parse/keys.ts";
@@ -8,7 +8,7 @@ import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
 import { noteWildcard } from "./list.ts";
 
 /** Prints the number of keys with a prefix. */
-export const countCommand: Command = {
+export const countCommand: Command = defineCommand({
   name: "count",
   summary: "Count keys",
   usage: "[PREFIX]",
@@ -19,9 +19,9 @@ export const countCommand: Command = {
     { line: "raftkv count db. --at 10m", meaning: "Count the keys of db. as of ten minutes ago" },
   ],
   run: count,
-};
+});
 
-async function count(invocation: Invocation, argument = ""): Promise<ExitCode> {
+async function count(invocation: Invocation<"stale", "at">, argument = ""): Promise<ExitCode> {
   const { flags, output } = invocation;
   await using client = connectFor(invocation);
   const options = await readOptionsOf(client, flags);

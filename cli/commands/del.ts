@@ -1,14 +1,14 @@
 // `raftkv del`: deletes keys.
 
 import { type Client, type Deleted, KvError, remove, removeAll } from "@raftkv/client";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { clauseOf, CommandFailure, UsageError } from "../failures.ts";
 import { keyIn, prefixIn } from "../parse/keys.ts";
 import { counted } from "../parse/units.ts";
 import { stopSignal } from "../stop_signal.ts";
-import { confirm, mayAsk } from "../terminal/confirm.ts";
+import { confirmWarning } from "../terminal/confirm.ts";
 import { printableKey } from "../terminal/printable.ts";
 import { withProgress } from "../terminal/progress.ts";
 import { notFound } from "./get.ts";
@@ -21,7 +21,7 @@ import {
 } from "../bulk/rollback_line.ts";
 
 /** Deletes keys; the exit code is 4 if none exists. */
-export const delCommand: Command = {
+export const delCommand: Command = defineCommand({
   name: "del",
   summary: "Delete keys",
   usage: "KEY…",
@@ -44,9 +44,9 @@ export const delCommand: Command = {
     { line: "raftkv del --prefix cache/ --dry-run", meaning: "Count the keys below cache/" },
   ],
   run: del,
-};
+});
 
-async function del(invocation: Invocation): Promise<ExitCode> {
+async function del(invocation: Invocation<"dry-run" | "prefix" | "yes">): Promise<ExitCode> {
   const { positionals, flags, output } = invocation;
   const isPrefix = flags.has("prefix");
   // An unset variable of the shell must not empty the store.
@@ -82,7 +82,7 @@ async function del(invocation: Invocation): Promise<ExitCode> {
  * @throws {CommandFailure} if the person does not agree
  */
 async function checkIsNoRange(
-  invocation: Invocation,
+  invocation: Invocation<"yes">,
   client: Client,
   [start = "", end, ...others]: readonly string[],
 ): Promise<void> {
@@ -96,18 +96,19 @@ async function checkIsNoRange(
   const warning =
     `unlike etcdctl del, this deletes ${printableKey(start)} and ${printableKey(end)}, ` +
     "and none of the keys between them";
-  if (!mayAsk(invocation)) return await invocation.output.note(warning);
-  if (await confirm(invocation, { explanation: `warning: ${warning}`, word: "yes" })) return;
-  throw new CommandFailure("Nothing was changed", { code: "not_agreed" });
+  await confirmWarning(invocation, { warning });
 }
 
-async function nothingAt({ flags, output }: Invocation, key: string): Promise<CommandFailure> {
+async function nothingAt(
+  { flags, output }: Invocation<"prefix">,
+  key: string,
+): Promise<CommandFailure> {
   if (flags.has("prefix")) await noteWildcard(output, key);
   return notFound(flags.has("prefix") ? `${key}…` : key);
 }
 
 async function preview(
-  invocation: Invocation,
+  invocation: Invocation<"prefix">,
   client: Client,
   keys: readonly string[],
 ): Promise<ExitCode> {
@@ -153,14 +154,15 @@ interface PrefixesDeleted {
 }
 
 async function deletePrefixes(
-  invocation: Invocation,
+  invocation: Invocation<"prefix" | "yes">,
   client: Client,
   prefixes: readonly string[],
 ): Promise<ExitCode> {
   const { output } = invocation;
   const { check, footprint, fragile, keys } = await prepare(invocation, client, prefixes);
   const places = prefixes.map((prefix) => `${printableKey(prefix)}…`).join(", ");
-  await check.agree(footprint, { subject: `This deletes ${counted(keys, "key")}: ${places}` });
+  const subject = `This deletes ${counted(keys, "key")}: ${places}`;
+  await confirmWarning(invocation, { subject, warning: await check.forecast(footprint) });
   const { response, rollbacks } = await deleteAtOnce(client, prefixes) ??
     await deleteInBatches(invocation, { prefixes, mayUndo: !check.expectsLoss });
   const { deleted, revision } = response;

@@ -3,7 +3,7 @@
 import { nodeBuffer } from "../builtins.ts";
 import { type Client, KvError, type StoredEntry } from "@raftkv/client";
 import { responseJson } from "../terminal/output.ts";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { differenceLines } from "../terminal/difference.ts";
@@ -11,7 +11,7 @@ import { DENO_KEY_HELP, prefixIn } from "../parse/keys.ts";
 import { MOMENT_HELP, parseMoment, revisionToRead } from "../parse/moment.ts";
 
 /** Prints the differences between two revisions. */
-export const diffCommand: Command = {
+export const diffCommand: Command = defineCommand({
   name: "diff",
   summary: "Compare two revisions",
   usage: "WHEN1 [WHEN2 [PREFIX]]",
@@ -30,7 +30,7 @@ export const diffCommand: Command = {
   ],
   mistakes: { "--since": "write raftkv diff WHEN now [PREFIX]" },
   run: diff,
-};
+});
 
 async function diff(
   invocation: Invocation,

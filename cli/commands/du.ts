@@ -1,7 +1,7 @@
 // `raftkv du`: lists folders with their sizes.
 
 import type { MemoryJson } from "@raftkv/core/api/memory";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
@@ -17,7 +17,7 @@ const LARGEST_DEFAULT = 10;
 const LARGEST_MAX = 1_000;
 
 /** Prints the keys and folders below a prefix with the memory that they take. */
-export const duCommand: Command = {
+export const duCommand: Command = defineCommand({
   name: "du",
   summary: "List folders with their sizes, largest first",
   usage: "[PREFIX]",
@@ -44,9 +44,12 @@ export const duCommand: Command = {
     { line: "raftkv du app/ --sort name", meaning: "List the folders and keys in app/" },
   ],
   run: du,
-};
+});
 
-async function du(invocation: Invocation, argument = ""): Promise<ExitCode> {
+async function du(
+  invocation: Invocation<"stale", "at" | "limit" | "sort">,
+  argument = "",
+): Promise<ExitCode> {
   const { flags, output } = invocation;
   const sort = flags.get("sort") ?? "size";
   if (sort !== "size" && sort !== "name") {

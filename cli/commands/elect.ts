@@ -1,7 +1,7 @@
 // `raftkv elect`: runs a program on the elected leader.
 
 import { rawJson } from "@raftkv/client";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import type { Sink } from "../context.ts";
 import { EXIT } from "../exit_code.ts";
@@ -11,7 +11,7 @@ import { printable, printableValue, terminalValue } from "../terminal/printable.
 import { HOLDING_FLAGS, runWhileHolding } from "../run_while_holding.ts";
 
 /** Runs a program while it is the elected leader, or shows the leader. */
-export const electCommand: Command = {
+export const electCommand: Command = defineCommand({
   name: "elect",
   summary: "Run a program as the elected leader",
   usage: "NAME [VALUE [-- PROGRAM ARGUMENTS]]",
@@ -26,10 +26,10 @@ export const electCommand: Command = {
     { line: "raftkv elect cron", meaning: "Show who is elected" },
   ],
   run: elect,
-};
+});
 
 function elect(
-  invocation: Invocation,
+  invocation: Invocation<never, "ttl" | "wait">,
   name: string,
   value?: string,
   ...program: string[]

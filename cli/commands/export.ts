@@ -1,7 +1,7 @@
 // `raftkv export`: writes keys and values as NDJSON, or a database for Deno KV.
 
 import type { StoredEntry } from "@raftkv/client";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { writePages } from "./list.ts";
 import { AT_FLAG, STALE_FLAG } from "../parse/read_options.ts";
@@ -12,7 +12,7 @@ import { counted } from "../parse/units.ts";
 import { printable } from "../terminal/printable.ts";
 
 /** Writes keys and values in the format that `import` reads. */
-export const exportCommand: Command = {
+export const exportCommand: Command = defineCommand({
   name: "export",
   summary: "Write keys and values as NDJSON, or for Deno KV",
   usage: "[PREFIX]",
@@ -45,9 +45,9 @@ export const exportCommand: Command = {
     const { exportDatabase } = await import("./export/export_database.ts");
     return await exportDatabase(invocation, location);
   },
-};
+});
 
-async function exportPairs(invocation: Invocation): Promise<ExitCode> {
+async function exportPairs(invocation: Invocation<"stale", "at" | "database">): Promise<ExitCode> {
   if (invocation.flags.get("database") !== undefined) {
     throw new UsageError("Cannot use --database without --deno-kv");
   }

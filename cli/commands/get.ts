@@ -1,6 +1,6 @@
 // `raftkv get`: reads a key.
 
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { CommandFailure } from "../failures.ts";
 import { connectFor } from "../connect/connection.ts";
 import type { Sink } from "../context.ts";
@@ -18,7 +18,7 @@ import {
 import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
 
 /** Reads a key and shows it as `key = value`. */
-export const getCommand: Command = {
+export const getCommand: Command = defineCommand({
   name: "get",
   summary: "Read a key",
   usage: "KEY",
@@ -45,9 +45,9 @@ export const getCommand: Command = {
     arguments: "get reads one key; raftkv list PREFIX reads several",
   },
   run: get,
-};
+});
 
-async function get(invocation: Invocation): Promise<ExitCode> {
+async function get(invocation: Invocation<"raw" | "stale", "at">): Promise<ExitCode> {
   const { positionals: [argument = ""], flags, output, context } = invocation;
   await using client = connectFor(invocation);
   const key = await keyIn(client, argument);

@@ -2,7 +2,7 @@
 
 import { describeOnset, type Finding } from "@raftkv/core/api/findings";
 import { describeStore } from "@raftkv/core/identity/internal";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { endpointsOf, namedEndpointsOf, requestEach } from "../connect/connection.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
@@ -14,7 +14,7 @@ import { judge, type NodeHealth } from "./health/verdict.ts";
 import { storeOf, type WriteRefusal } from "./health/views.ts";
 
 /** Checks every endpoint separately; fails unless all can serve requests. */
-export const healthCommand: Command = {
+export const healthCommand: Command = defineCommand({
   name: "health",
   summary: "Check each node, and find trouble before it happens",
   flags: [
@@ -49,9 +49,9 @@ export const healthCommand: Command = {
     },
   ],
   run: health,
-};
+});
 
-async function health(invocation: Invocation): Promise<ExitCode> {
+async function health(invocation: Invocation<"compare" | "strict", "fail-on">): Promise<ExitCode> {
   const { output } = invocation;
   const failing = failingLevelsIn(invocation);
   const comparison = invocation.flags.has("compare") ? await compareContents(invocation) : null;
@@ -84,7 +84,7 @@ async function health(invocation: Invocation): Promise<ExitCode> {
 }
 
 /** Returns the levels of findings that fail the command. */
-function failingLevelsIn({ flags }: Invocation): readonly Finding["level"][] {
+function failingLevelsIn({ flags }: Invocation<"strict", "fail-on">): readonly Finding["level"][] {
   const least = flags.get("fail-on");
   if (least !== undefined && least !== "critical" && least !== "warning") {
     throw new UsageError(`Cannot read --fail-on: Expected critical or warning: "${least}"`);

@@ -1,7 +1,7 @@
 // `raftkv history`: shows the changes of one key.
 
 import type { Client, ReadOptions, ResponseOf, StoredEntry } from "@raftkv/client";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import type { Sink } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
@@ -20,7 +20,7 @@ import { printableKey, shortened, shownPair } from "../terminal/printable.ts";
 import { notFound } from "./get.ts";
 
 /** Prints the writes and deletions of a key. */
-export const historyCommand: Command = {
+export const historyCommand: Command = defineCommand({
   name: "history",
   summary: "Show the changes of a key",
   usage: "KEY",
@@ -40,11 +40,14 @@ export const historyCommand: Command = {
   ],
   examples: [{ line: "raftkv history db.host", meaning: "Show when the key had which value" }],
   run: history,
-};
+});
 
 const PAGE_VERSIONS = 500;
 
-async function history(invocation: Invocation, argument: string): Promise<ExitCode> {
+async function history(
+  invocation: Invocation<"stale", "at" | "limit" | "since">,
+  argument: string,
+): Promise<ExitCode> {
   const { flags, output, context } = invocation;
   let left = countIn(flags, "limit", { min: 1 }) ?? Infinity;
   const since = momentIn(flags, "since") ?? { revision: 0 };

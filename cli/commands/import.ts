@@ -2,10 +2,10 @@
 
 import type { Client } from "@raftkv/client";
 import { UsageError } from "../failures.ts";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor, timeoutMsOf } from "../connect/connection.ts";
 import { DATABASE_FLAG, isServerUrl, isSqlite } from "../deno_kv/location.ts";
-import { ETCD_FLAGS, etcdFlagIn, isEtcdServer } from "../etcd/location.ts";
+import { ETCD_FLAGS, etcdFlagIn, type EtcdOption, isEtcdServer } from "../etcd/location.ts";
 import type { EtcdTarget } from "../etcd/target.ts";
 import { beyondLimits, needsEtcdApi } from "./import/beyond_limits.ts";
 import { counted, countIn, describeSeconds } from "../parse/units.ts";
@@ -15,14 +15,14 @@ import type { Input } from "../sources/input.ts";
 import type { PairWriter } from "./import/batch.ts";
 import { importPairs, writerFor } from "./import/importer.ts";
 import { explainFailure, openSource } from "./import/failure.ts";
-import { mayAsk } from "../terminal/confirm.ts";
+import { confirmWarning, mayAsk } from "../terminal/confirm.ts";
 import { ProgressBar } from "../terminal/progress.ts";
 import { stopSignal } from "../stop_signal.ts";
 
 const FORMAT_NAMES = [...FORMATS, "deno-kv"] as const;
 
 /** Imports files of `raftkv export`, of other stores, and of spreadsheets. */
-export const importCommand: Command = {
+export const importCommand: Command = defineCommand({
   name: "import",
   summary: "Import keys and values from a file, etcd or Deno KV",
   usage: "FILE|URL|-",
@@ -75,9 +75,11 @@ export const importCommand: Command = {
     },
   ],
   run: importFile,
-};
+});
 
-async function importFile(invocation: Invocation): Promise<ExitCode> {
+async function importFile(
+  invocation: Invocation<"dry-run" | "yes", "database" | "format" | "prefix" | "skip" | EtcdOption>,
+): Promise<ExitCode> {
   const { flags, positionals: [path = "-"], context } = invocation;
   const format = formatAmong(FORMAT_NAMES, flags.get("format"));
   const skip = countIn(flags, "skip") ?? 0;
@@ -132,7 +134,10 @@ async function importFile(invocation: Invocation): Promise<ExitCode> {
     : await store(invocation, { input, skip, signal, reopen: sizeBytes ? reopen : null });
 }
 
-async function importDenoKv(invocation: Invocation, location: string): Promise<ExitCode> {
+async function importDenoKv(
+  invocation: Invocation<"dry-run", "database" | "skip">,
+  location: string,
+): Promise<ExitCode> {
   const { importDatabase } = await import("./import/import_database.ts");
   return await importDatabase(invocation, location);
 }
@@ -147,7 +152,7 @@ interface Source {
 }
 
 /** Begins the check of the history. Only a person who can be asked waits for a second pass. */
-async function checkHistory(invocation: Invocation, client: Client, source: Source) {
+async function checkHistory(invocation: Invocation<"yes">, client: Client, source: Source) {
   const { UndoCheck } = await import("../bulk/undo_check.ts");
   const { measureImport } = await import("../bulk/footprints.ts");
   const { input, reopen, signal } = source;
@@ -156,7 +161,8 @@ async function checkHistory(invocation: Invocation, client: Client, source: Sour
   const measured = again && await measureImport(client, pairsToStore({ ...source, input: again }));
   const check = await UndoCheck.begin(invocation, client);
   const subject = `The import replaces ${counted(measured?.existing.length ?? 0, "key")}.`;
-  await check.agree(measured?.footprint ?? null, { subject, signal });
+  const warning = await check.forecast(measured?.footprint ?? null);
+  await confirmWarning(invocation, { subject, warning, signal });
   return check;
 }
 
@@ -172,7 +178,7 @@ async function* pairsToStore({ input, skip, signal }: Source): AsyncGenerator<Pa
   }
 }
 
-async function store(invocation: Invocation, source: Source): Promise<ExitCode> {
+async function store(invocation: Invocation<"yes">, source: Source): Promise<ExitCode> {
   const { input: { format, notes, pairs, end }, skip, signal } = source;
   await using client = connectFor(invocation, { isLong: true });
   const check = await checkHistory(invocation, client, source);

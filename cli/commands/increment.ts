@@ -1,14 +1,14 @@
 // `raftkv increment`: adds to a counter.
 
 import type { IncrementBounds } from "@raftkv/client";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
 import { printable } from "../terminal/printable.ts";
 
 /** Adds to a 64-bit counter, within bounds if they are given. */
-export const incrementCommand: Command = {
+export const incrementCommand: Command = defineCommand({
   name: "increment",
   summary: "Add to a counter",
   usage: "KEY",
@@ -27,9 +27,11 @@ export const incrementCommand: Command = {
     { line: "raftkv increment stock/7 --by -1 --min 0", meaning: "Take one item if any is left" },
   ],
   run: increment,
-};
+});
 
-async function increment(invocation: Invocation, key: string): Promise<ExitCode> {
+type BoundFlag = "by" | "min" | "max";
+
+async function increment(invocation: Invocation<never, BoundFlag>, key: string): Promise<ExitCode> {
   const bounds: IncrementBounds = {
     ...boundIn(invocation, "by", "delta"),
     ...boundIn(invocation, "min", "min"),
@@ -43,8 +45,8 @@ async function increment(invocation: Invocation, key: string): Promise<ExitCode>
 }
 
 function boundIn(
-  { flags }: Invocation,
-  flag: string,
+  { flags }: Invocation<never, BoundFlag>,
+  flag: BoundFlag,
   name: keyof IncrementBounds,
 ): IncrementBounds {
   const text = flags.get(flag);

@@ -1,7 +1,7 @@
 // `raftkv lease`: grants, renews, revokes and shows leases.
 
 import type { LeaseTime } from "@raftkv/client";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
@@ -18,48 +18,54 @@ export const leaseCommand: Command = {
     "A key that is attached to a lease (put KEY VALUE --lease ID) is deleted when the lease " +
     "expires or is revoked.",
   ],
-  subcommands: [{
-    name: "grant",
-    summary: "Create a lease and print its id",
-    usage: "TIME",
-    arity: [1, 1],
-    examples: [{
-      line: "raftkv lease grant 30",
-      meaning: "Grant a lease of 30 seconds and print its id",
-    }],
-    run: grant,
-  }, {
-    name: "keep-alive",
-    summary: "Keep renewing a lease",
-    usage: "ID",
-    arity: [1, 1],
-    flags: [{ name: "once", summary: "renew once and exit, instead of renewing until Ctrl-C" }],
-    examples: [{ line: "raftkv lease keep-alive 12", meaning: "Renew the lease until Ctrl-C" }],
-    run: keepAlive,
-  }, {
-    name: "revoke",
-    summary: "End a lease and delete its keys",
-    usage: "ID",
-    arity: [1, 1],
-    run: revoke,
-  }, {
-    name: "show",
-    summary: "Show the remaining time and the keys of a lease",
-    usage: "ID",
-    arity: [1, 1],
-    examples: [{
-      line: "raftkv lease show 12",
-      meaning: "Show the remaining time of the lease and its keys",
-    }],
-    run: show,
-  }, {
-    name: "list",
-    summary: "List all leases, with their times and keys",
-    ignoresArgument: true,
-    flags: [{ name: "long", summary: "print times and keys also into a pipe" }],
-    details: ["A pipe gets the ids alone, unless --long or --json is given."],
-    run: list,
-  }],
+  subcommands: [
+    defineCommand({
+      name: "grant",
+      summary: "Create a lease and print its id",
+      usage: "TIME",
+      arity: [1, 1],
+      examples: [{
+        line: "raftkv lease grant 30",
+        meaning: "Grant a lease of 30 seconds and print its id",
+      }],
+      run: grant,
+    }),
+    defineCommand({
+      name: "keep-alive",
+      summary: "Keep renewing a lease",
+      usage: "ID",
+      arity: [1, 1],
+      flags: [{ name: "once", summary: "renew once and exit, instead of renewing until Ctrl-C" }],
+      examples: [{ line: "raftkv lease keep-alive 12", meaning: "Renew the lease until Ctrl-C" }],
+      run: keepAlive,
+    }),
+    defineCommand({
+      name: "revoke",
+      summary: "End a lease and delete its keys",
+      usage: "ID",
+      arity: [1, 1],
+      run: revoke,
+    }),
+    defineCommand({
+      name: "show",
+      summary: "Show the remaining time and the keys of a lease",
+      usage: "ID",
+      arity: [1, 1],
+      examples: [{
+        line: "raftkv lease show 12",
+        meaning: "Show the remaining time of the lease and its keys",
+      }],
+      run: show,
+    }),
+    defineCommand({
+      name: "list",
+      summary: "List all leases, with their times and keys",
+      ignoresArgument: true,
+      flags: [{ name: "long", summary: "print times and keys also into a pipe" }],
+      details: ["A pipe gets the ids alone, unless --long or --json is given."],
+      run: list,
+    }),
+  ],
 };
 
 async function grant(invocation: Invocation, text: string): Promise<ExitCode> {
@@ -71,7 +77,7 @@ async function grant(invocation: Invocation, text: string): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-async function keepAlive(invocation: Invocation, argument: string): Promise<ExitCode> {
+async function keepAlive(invocation: Invocation<"once">, argument: string): Promise<ExitCode> {
   const id = await idOf(argument);
   const { flags, output, context } = invocation;
   using stop = stopSignal(context);
@@ -110,7 +116,7 @@ async function show(invocation: Invocation, argument: string): Promise<ExitCode>
   return EXIT.ok;
 }
 
-async function list(invocation: Invocation): Promise<ExitCode> {
+async function list(invocation: Invocation<"long">): Promise<ExitCode> {
   await using client = connectFor(invocation);
   const { output, flags, context } = invocation;
   const ids = await Array.fromAsync(client.leases());

@@ -1,7 +1,7 @@
 // `raftkv list`: lists keys and values.
 
 import type { Client, ListPageOptions } from "@raftkv/client";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { DENO_KEY_HELP, prefixIn } from "../parse/keys.ts";
 import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
@@ -11,7 +11,7 @@ import { EXIT, type ExitCode } from "../exit_code.ts";
 import { listedPair, printableKey } from "../terminal/printable.ts";
 
 /** Lists keys and values in the order of the keys' bytes. */
-export const listCommand: Command = {
+export const listCommand: Command = defineCommand({
   name: "list",
   summary: "List keys and values",
   usage: "[PREFIX]",
@@ -33,9 +33,11 @@ export const listCommand: Command = {
     { line: "raftkv list db. --limit 10", meaning: "List up to ten keys that start with db." },
   ],
   run: list,
-};
+});
 
-async function list(invocation: Invocation): Promise<ExitCode> {
+async function list(
+  invocation: Invocation<"keys-only" | "stale", "at" | "limit">,
+): Promise<ExitCode> {
   const { flags, output, context, positionals: [prefix = ""] } = invocation;
   const countMax = countIn(flags, "limit", { min: 1 });
   const count = flags.has("keys-only")
@@ -69,7 +71,7 @@ const PAGE_KEYS = 500;
  * their number.
  */
 export async function writePages<Item>(
-  invocation: Invocation,
+  invocation: Invocation<"stale", "at">,
   { read, line, countMax = Infinity, ...request }: {
     readonly signal?: AbortSignal;
     readonly read: (

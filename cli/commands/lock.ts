@@ -1,11 +1,11 @@
 // `raftkv lock`: runs a program while holding a lock.
 
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { printable } from "../terminal/printable.ts";
 import { HOLDING_FLAGS, runWhileHolding } from "../run_while_holding.ts";
 
 /** Holds a lock for as long as a program runs. */
-export const lockCommand: Command = {
+export const lockCommand: Command = defineCommand({
   name: "lock",
   summary: "Run a program while holding a lock",
   usage: "NAME [-- PROGRAM ARGUMENTS]",
@@ -36,9 +36,13 @@ export const lockCommand: Command = {
     },
   ],
   run: lock,
-};
+});
 
-function lock(invocation: Invocation, name: string, ...program: string[]): Promise<number> {
+function lock(
+  invocation: Invocation<never, "ttl" | "wait">,
+  name: string,
+  ...program: string[]
+): Promise<number> {
   return runWhileHolding(invocation, {
     claim: (client, options) => client.lock(name, options),
     program,

@@ -1,17 +1,17 @@
 // `raftkv member`: lists and changes the members.
 
-import type { Command, Flag } from "../command.ts";
+import { type Command, defineCommand, type Flag } from "../command.ts";
 import { add, list, move, promote, remove, replace } from "./member/subcommands.ts";
 
-const WAIT: Flag = {
+const WAIT = {
   name: "wait",
   summary: "wait until the member is a voter, or until --timeout",
-};
-const EXPECTED_INDEX: Flag = {
+} as const satisfies Flag;
+const EXPECTED_INDEX = {
   name: "expected-index",
   value: "N",
   summary: "fail if the members have changed since member list showed this index",
-};
+} as const satisfies Flag;
 
 /** Lists, adds, removes, promotes, replaces and moves members. */
 export const memberCommand: Command = {
@@ -20,70 +20,77 @@ export const memberCommand: Command = {
   details: [
     "A change is refused if too few of the remaining voters respond.",
   ],
-  subcommands: [{
-    name: "list",
-    summary: "List the members",
-    examples: [{ line: "raftkv member list", meaning: "Show the members and their roles" }],
-    run: list,
-  }, {
-    name: "add",
-    summary: "Add a node",
-    usage: "URL",
-    arity: [1, 1],
-    flags: [
-      { name: "learner", summary: "keep the new member a learner, without a vote" },
-      WAIT,
-      EXPECTED_INDEX,
-    ],
-    details: [
-      "Start the new node at URL with raftkv serve --join, which also adds it if it is not a " +
-      "member yet. It starts as a learner and becomes a voter when it has caught up.",
-    ],
-    examples: [{
-      line: "raftkv member add http://10.0.0.4:8001 --wait",
-      meaning: "Add a fourth node and wait until it votes",
-    }],
-    run: add,
-  }, {
-    name: "remove",
-    summary: "Remove a member",
-    usage: "ID",
-    arity: [1, 1],
-    flags: [EXPECTED_INDEX],
-    details: [
-      "Any member can be removed, including the leader. Its node exits with code 8.",
-    ],
-    examples: [{ line: "raftkv member remove n3", meaning: "Remove a member" }],
-    run: remove,
-  }, {
-    name: "promote",
-    summary: "Make a learner a voter",
-    usage: "ID",
-    arity: [1, 1],
-    flags: [WAIT, EXPECTED_INDEX],
-    run: promote,
-  }, {
-    name: "replace",
-    summary: "Replace a member with a new node",
-    usage: "ID URL",
-    arity: [2, 2],
-    flags: [WAIT, EXPECTED_INDEX],
-    details: [
-      "Start the new node at URL with raftkv serve --join. When it has caught up, it becomes a " +
-      "voter and the old member is removed. URL may be that of the old member if its machine " +
-      "lost the disk. A learner is removed at once, and the new node stays a learner.",
-    ],
-    examples: [{
-      line: "raftkv member replace n2 http://10.0.0.5:8001",
-      meaning: "Replace n2 with a new node",
-    }],
-    run: replace,
-  }, {
-    name: "move",
-    summary: "Change the URL of a member",
-    usage: "ID URL",
-    arity: [2, 2],
-    flags: [EXPECTED_INDEX],
-    run: move,
-  }],
+  subcommands: [
+    defineCommand({
+      name: "list",
+      summary: "List the members",
+      examples: [{ line: "raftkv member list", meaning: "Show the members and their roles" }],
+      run: list,
+    }),
+    defineCommand({
+      name: "add",
+      summary: "Add a node",
+      usage: "URL",
+      arity: [1, 1],
+      flags: [
+        { name: "learner", summary: "keep the new member a learner, without a vote" },
+        WAIT,
+        EXPECTED_INDEX,
+      ],
+      details: [
+        "Start the new node at URL with raftkv serve --join, which also adds it if it is not a " +
+        "member yet. It starts as a learner and becomes a voter when it has caught up.",
+      ],
+      examples: [{
+        line: "raftkv member add http://10.0.0.4:8001 --wait",
+        meaning: "Add a fourth node and wait until it votes",
+      }],
+      run: add,
+    }),
+    defineCommand({
+      name: "remove",
+      summary: "Remove a member",
+      usage: "ID",
+      arity: [1, 1],
+      flags: [EXPECTED_INDEX],
+      details: [
+        "Any member can be removed, including the leader. Its node exits with code 8.",
+      ],
+      examples: [{ line: "raftkv member remove n3", meaning: "Remove a member" }],
+      run: remove,
+    }),
+    defineCommand({
+      name: "promote",
+      summary: "Make a learner a voter",
+      usage: "ID",
+      arity: [1, 1],
+      flags: [WAIT, EXPECTED_INDEX],
+      run: promote,
+    }),
+    defineCommand({
+      name: "replace",
+      summary: "Replace a member with a new node",
+      usage: "ID URL",
+      arity: [2, 2],
+      flags: [WAIT, EXPECTED_INDEX],
+      details: [
+        "Start the new node at URL with raftkv serve --join. When it has caught up, it becomes a " +
+        "voter and the old member is removed. URL may be that of the old member if its machine " +
+        "lost the disk. A learner is removed at once, and the new node stays a learner.",
+      ],
+      examples: [{
+        line: "raftkv member replace n2 http://10.0.0.5:8001",
+        meaning: "Replace n2 with a new node",
+      }],
+      run: replace,
+    }),
+    defineCommand({
+      name: "move",
+      summary: "Change the URL of a member",
+      usage: "ID URL",
+      arity: [2, 2],
+      flags: [EXPECTED_INDEX],
+      run: move,
+    }),
+  ],
 };

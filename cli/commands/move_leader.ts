@@ -1,11 +1,11 @@
 // `raftkv move-leader`: transfers the leadership.
 
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 
 /** Transfers the leadership to another voter. */
-export const moveLeaderCommand: Command = {
+export const moveLeaderCommand: Command = defineCommand({
   name: "move-leader",
   summary: "Move the leadership to another voter",
   usage: "[ID]",
@@ -20,7 +20,7 @@ export const moveLeaderCommand: Command = {
     { line: "raftkv move-leader", meaning: "Make another node the leader before this host stops" },
   ],
   run: moveLeader,
-};
+});
 
 async function moveLeader(invocation: Invocation, id?: string): Promise<ExitCode> {
   await using client = connectFor(invocation);

@@ -1,11 +1,11 @@
 // `raftkv proxy`: gives a Deno KV program one address that survives the failure of a node.
 
-import type { Command } from "../command.ts";
+import { type Command, defineCommand } from "../command.ts";
 
 const LISTEN_DEFAULT = "127.0.0.1:8000";
 
 /** Forwards KV Connect to a cluster until it is stopped. */
-export const proxyCommand: Command = {
+export const proxyCommand: Command = defineCommand({
   name: "proxy",
   summary: "Forward Deno.openKv(url) to a cluster, with failover",
   flags: [
@@ -29,4 +29,4 @@ export const proxyCommand: Command = {
     const { runProxy } = await import("./proxy/run_proxy.ts");
     return await runProxy(invocation, invocation.flags.get("listen") ?? LISTEN_DEFAULT);
   },
-};
+});

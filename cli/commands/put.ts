@@ -3,7 +3,7 @@
 import { type PutOptions, rawJson, type RawValue } from "@raftkv/client";
 import { HIDDEN_KEY_WARNING, isHiddenFromPrograms, parseValue } from "@raftkv/core/deno-kv";
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { readInput } from "../context.ts";
@@ -14,7 +14,7 @@ import { printableKey } from "../terminal/printable.ts";
 import { decodeText } from "../parse/text_encoding.ts";
 
 /** Sets a key to a text, a JSON value or a file. */
-export const putCommand: Command = {
+export const putCommand: Command = defineCommand({
   name: "put",
   summary: "Set a key",
   usage: "KEY VALUE",
@@ -60,9 +60,12 @@ export const putCommand: Command = {
     { line: "raftkv put offset -- -5", meaning: "Store a string that starts with a dash" },
   ],
   run: put,
-};
+});
 
-async function put(invocation: Invocation, argument: string): Promise<ExitCode> {
+async function put(
+  invocation: Invocation<"value-deno" | "value-json", "file" | "if-revision" | "lease" | "ttl">,
+  argument: string,
+): Promise<ExitCode> {
   const value = await valueOf(invocation);
   await using client = connectFor(invocation);
   const key = await keyIn(client, argument, { isWrite: true });
@@ -92,7 +95,9 @@ function slipIn(
   return "the value is the text with its @; to store a file, use raftkv put KEY --file FILE";
 }
 
-async function optionsOf({ flags }: Invocation): Promise<PutOptions> {
+async function optionsOf(
+  { flags }: Invocation<never, "if-revision" | "lease" | "ttl">,
+): Promise<PutOptions> {
   const ttl = secondsIn(flags, "ttl");
   const lease = flags.get("lease");
   const revision = countIn(flags, "if-revision");
@@ -104,12 +109,14 @@ async function optionsOf({ flags }: Invocation): Promise<PutOptions> {
 }
 
 /** Whether the command line names neither a value nor its source. */
-function lacksValue({ positionals: [, given], flags }: Invocation): boolean {
+function lacksValue({ positionals: [, given], flags }: Invocation<never, "file">): boolean {
   return given === undefined && flags.get("file") === undefined;
 }
 
 /** Returns the value to store: text, bytes, or JSON with all its digits. */
-async function valueOf(invocation: Invocation): Promise<string | Uint8Array | RawValue> {
+async function valueOf(
+  invocation: Invocation<"value-deno" | "value-json", "file">,
+): Promise<string | Uint8Array | RawValue> {
   const { positionals: [, given], flags } = invocation;
   const path = flags.get("file");
   const isImplicit = lacksValue(invocation);

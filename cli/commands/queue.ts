@@ -1,6 +1,6 @@
 // `raftkv queue`: shows the queues of Deno KV, and retries or discards failed messages.
 
-import type { Command } from "../command.ts";
+import { type Command, defineCommand } from "../command.ts";
 
 /** These modules would slow down the start of every command. */
 const views = () => import("./queue/views.ts");
@@ -16,45 +16,53 @@ export const queueCommand: Command = {
     "Each database of Deno KV has one queue, which goes by the name of the database. A message " +
     "whose last attempt has failed is kept for seven days.",
   ],
-  subcommands: [{
-    name: "list",
-    summary: "List the queues with their backlogs and failures",
-    examples: [{ line: "raftkv queue list", meaning: "Find queues that are stuck or failing" }],
-    run: async (invocation) => await (await views()).list(invocation),
-  }, {
-    name: "show",
-    summary: "Show the oldest waiting message, and the failed ones with their errors",
-    usage: "DATABASE",
-    arity: [1, 1],
-    flags: [{ name: "limit", value: "N", summary: "the most failed messages; 20 by default" }],
-    examples: [{ line: "raftkv queue show default", meaning: "See why messages have failed" }],
-    run: async (invocation, database) => await (await views()).show(invocation, database),
-  }, {
-    name: "retry",
-    summary: "Put failed messages back into their queue",
-    usage: "DATABASE [ID…]",
-    arity: [1, Infinity],
-    flags: [ALL],
-    details: [
-      "Each message gets all its attempts again. --all leaves those that fail after the " +
-      "command has started. Exits with code 4, and changes nothing, if an id is unknown.",
-    ],
-    examples: [{ line: "raftkv queue retry default --all", meaning: "Retry all failed messages" }],
-    run: async (invocation) => await (await changes()).retry(invocation),
-  }, {
-    name: "discard",
-    summary: "Delete failed messages",
-    usage: "DATABASE [ID…]",
-    arity: [1, Infinity],
-    flags: [ALL, { name: "yes", summary: "do not ask" }],
-    details: [
-      "Asks first. --all leaves the messages that fail after the command has counted them. " +
-      "Exits with code 4, and changes nothing, if an id is unknown.",
-    ],
-    examples: [{
-      line: "raftkv queue discard default mjn3k2xq-4f-1a2",
-      meaning: "Delete the failed message with an id from raftkv queue show",
-    }],
-    run: async (invocation) => await (await changes()).discard(invocation),
-  }],
+  subcommands: [
+    defineCommand({
+      name: "list",
+      summary: "List the queues with their backlogs and failures",
+      examples: [{ line: "raftkv queue list", meaning: "Find queues that are stuck or failing" }],
+      run: async (invocation) => await (await views()).list(invocation),
+    }),
+    defineCommand({
+      name: "show",
+      summary: "Show the oldest waiting message, and the failed ones with their errors",
+      usage: "DATABASE",
+      arity: [1, 1],
+      flags: [{ name: "limit", value: "N", summary: "the most failed messages; 20 by default" }],
+      examples: [{ line: "raftkv queue show default", meaning: "See why messages have failed" }],
+      run: async (invocation, database) => await (await views()).show(invocation, database),
+    }),
+    defineCommand({
+      name: "retry",
+      summary: "Put failed messages back into their queue",
+      usage: "DATABASE [ID…]",
+      arity: [1, Infinity],
+      flags: [ALL],
+      details: [
+        "Each message gets all its attempts again. --all leaves those that fail after the " +
+        "command has started. Exits with code 4, and changes nothing, if an id is unknown.",
+      ],
+      examples: [{
+        line: "raftkv queue retry default --all",
+        meaning: "Retry all failed messages",
+      }],
+      run: async (invocation) => await (await changes()).retry(invocation),
+    }),
+    defineCommand({
+      name: "discard",
+      summary: "Delete failed messages",
+      usage: "DATABASE [ID…]",
+      arity: [1, Infinity],
+      flags: [ALL, { name: "yes", summary: "do not ask" }],
+      details: [
+        "Asks first. --all leaves the messages that fail after the command has counted them. " +
+        "Exits with code 4, and changes nothing, if an id is unknown.",
+      ],
+      examples: [{
+        line: "raftkv queue discard default mjn3k2xq-4f-1a2",
+        meaning: "Delete the failed message with an id from raftkv queue show",
+      }],
+      run: async (invocation) => await (await changes()).discard(invocation),
+    }),
+  ],
 };

@@ -1,10 +1,10 @@
 // `raftkv recover`: starts a new cluster from one member.
 
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import type { ExitCode } from "../exit_code.ts";
 
 /** Starts a new cluster from one member. */
-export const recoverCommand: Command = {
+export const recoverCommand: Command = defineCommand({
   name: "recover",
   summary: "Start a new cluster from one member when the majority is lost",
   usage: "--force-new-cluster",
@@ -35,9 +35,11 @@ export const recoverCommand: Command = {
     },
   ],
   run: recover,
-};
+});
 
-async function recover(invocation: Invocation): Promise<ExitCode> {
+async function recover(
+  invocation: Invocation<"force-new-cluster" | "yes", "advertise" | "data" | "id">,
+): Promise<ExitCode> {
   const { forceNewCluster } = await import("./recover/force_new_cluster.ts");
   return await forceNewCluster(invocation);
 }

@@ -1,7 +1,7 @@
 // `raftkv role`: says what tokens may do.
 
 import { type Right, RIGHTS, type RoleJson } from "@raftkv/core/api";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
@@ -16,7 +16,7 @@ export const roleCommand: Command = {
     "The built-in role root has all permissions.",
   ],
   subcommands: [
-    {
+    defineCommand({
       name: "put",
       summary: "Create or replace a role",
       usage: "NAME",
@@ -40,20 +40,29 @@ export const roleCommand: Command = {
         meaning: "Define a role for backups",
       }],
       run: put,
-    },
-    { name: "del", summary: "Delete a role", usage: "NAME", arity: [1, 1], run: del },
-    {
+    }),
+    defineCommand({
+      name: "del",
+      summary: "Delete a role",
+      usage: "NAME",
+      arity: [1, 1],
+      run: del,
+    }),
+    defineCommand({
       name: "list",
       summary: "List the roles and their permissions",
       ignoresArgument: true,
       run: list,
-    },
+    }),
   ],
 };
 
-async function put(invocation: Invocation, name: string): Promise<ExitCode> {
+async function put(
+  invocation: Invocation<never, "read" | "write" | "readwrite" | "right">,
+  name: string,
+): Promise<ExitCode> {
   const { flags, output } = invocation;
-  const prefixes = (mode: string) =>
+  const prefixes = (mode: "read" | "write") =>
     [...flags.all(mode), ...flags.all("readwrite")].map(parsePrefix);
   const role = {
     name,

@@ -1,10 +1,10 @@
 // `raftkv rollback`: gives the keys of a prefix their earlier values.
 
-import type { Command } from "../command.ts";
+import { type Command, defineCommand } from "../command.ts";
 import { MOMENT_HELP } from "../parse/moment.ts";
 
 /** Rolls a prefix back on the running cluster. */
-export const rollbackCommand: Command = {
+export const rollbackCommand: Command = defineCommand({
   name: "rollback",
   summary: "Bring the keys of a prefix back to an earlier state",
   usage: "PREFIX --to WHEN",
@@ -54,4 +54,4 @@ export const rollbackCommand: Command = {
   ],
   run: async (invocation, prefix) =>
     (await import("./rollback/run_rollback.ts")).rollback(invocation, prefix),
-};
+});

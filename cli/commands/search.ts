@@ -1,7 +1,7 @@
 // `raftkv search`: finds text in keys and values.
 
 import { type Client, KvError } from "@raftkv/client";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
@@ -12,7 +12,7 @@ import { printable, printableJson, printableKey } from "../terminal/printable.ts
 import { planScan, SCAN_HELP } from "../bulk/scan.ts";
 
 /** Lists the keys that contain a text, or whose values do. */
-export const searchCommand: Command = {
+export const searchCommand: Command = defineCommand({
   name: "search",
   summary: "Find text in keys and values",
   usage: "TEXT [PREFIX]",
@@ -36,11 +36,15 @@ export const searchCommand: Command = {
     { line: "raftkv search host db. --skip-values", meaning: "Find host in the keys below db." },
   ],
   run: search,
-};
+});
 
 const PAGE_KEYS = 500;
 
-async function search(invocation: Invocation, contains: string, argument = ""): Promise<ExitCode> {
+async function search(
+  invocation: Invocation<"keys-only" | "skip-values" | "stale", "at" | "limit">,
+  contains: string,
+  argument = "",
+): Promise<ExitCode> {
   const { flags, output } = invocation;
   if (contains === "") throw new UsageError("Cannot search: TEXT is empty");
   const countMax = countIn(flags, "limit", { min: 1 }) ?? Infinity;

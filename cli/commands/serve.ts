@@ -6,13 +6,13 @@ import { reportOf } from "./cluster/node_report.ts";
 import { checkNotInProject } from "./cluster/node_directories.ts";
 import { NodeLog } from "./cluster/node_log.ts";
 import { readInput } from "../context.ts";
-import type { Command, Flag, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Flag, type Invocation } from "../command.ts";
 import { BEYOND_RESTART, EXIT, type ExitCode } from "../exit_code.ts";
 import { decodeText } from "../parse/text_encoding.ts";
 import { findMemory, memoryShareOf } from "./serve/memory_share.ts";
 
 /** Runs a node until it is stopped. */
-export const serveCommand: Command = {
+export const serveCommand: Command = defineCommand({
   name: "serve",
   summary: "Run one node, alone or as a member of a cluster",
   flags: serveFlags,
@@ -54,7 +54,7 @@ export const serveCommand: Command = {
   run: serve,
   onWrongLine: ({ args, error, ...world }) =>
     args.includes("--stay") ? stayAfterWrongLine(world, error) : null,
-};
+});
 
 type World = Pick<Invocation, "output" | "context">;
 
@@ -89,7 +89,7 @@ async function stay(
 }
 
 /** Whether the process must leave the data directory to another command, such as `raftkv recover`. */
-function isPaused({ flags, context }: Invocation): boolean {
+function isPaused({ flags, context }: Invocation<never, "pause">): boolean {
   const flag = flags.get("pause");
   const text = flag ?? context.env("RAFTKV_PAUSE") ?? "off";
   if (text === "on" || text === "off") return text === "on";
@@ -121,7 +121,8 @@ async function waitForReader(write: Promise<unknown>): Promise<void> {
 /** Loads the server when needed: `raftkv get` starts faster without it. */
 const loadServer = () => import("@raftkv/server");
 
-async function serveFlags(): Promise<readonly Flag[]> {
+/** The server names its settings only at run time, so the compiler accepts any flag with a value. */
+async function serveFlags() {
   const { NODE_SETTINGS } = await loadServer();
   const settings = NODE_SETTINGS.filter((setting) => setting.isSecret !== true);
   return [
@@ -147,10 +148,12 @@ async function serveFlags(): Promise<readonly Flag[]> {
       summary:
         "on: start no node and wait to be stopped, to repair a container's data (default: RAFTKV_PAUSE)",
     },
-  ];
+  ] as const satisfies readonly Flag[];
 }
 
-async function serve(invocation: Invocation): Promise<ExitCode> {
+async function serve(
+  invocation: Invocation<"stay" | "supervised", string>,
+): Promise<ExitCode> {
   const isSupervised = invocation.flags.has("supervised");
   const log = new NodeLog(invocation);
   const stop = Promise.withResolvers<"stop">();
@@ -224,7 +227,7 @@ async function runNode(
   await node.finished;
 }
 
-async function sourcesOf({ flags, context }: Invocation) {
+async function sourcesOf({ flags, context }: Invocation<never, string>) {
   const { NODE_SETTINGS, variableOf } = await loadServer();
   const path = flags.get("config");
   const names = NODE_SETTINGS.map((setting) => setting.name);

@@ -1,6 +1,6 @@
 // `raftkv snapshot`: backs up and restores the whole store.
 
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { requestEach } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 
@@ -11,118 +11,125 @@ export const snapshotCommand: Command = {
   details: [
     "For backups on a schedule, start the nodes with --backup-dir. A corrupt backup is refused with exit code 5.",
   ],
-  subcommands: [{
-    name: "save",
-    summary: "Write a backup to a file or to standard output",
-    usage: "FILE",
-    arity: [1, 1],
-    flags: [{ name: "stale", summary: "save what one node has, without a majority" }],
-    details: [
-      "The cluster keeps serving requests meanwhile. The file appears only when it is complete, " +
-      "and only its owner can read it.",
-      "With - as FILE, or with a pipe or a device, the backup is streamed and the report goes to " +
-      "standard error. The backup is whole only if the exit code is 0.",
-      "A backup with --stale may lack acknowledged writes. The file is marked, and inspect and " +
-      "restore say so.",
-      "A backup of a newer release is kept if its checksum is right. A note says what was not checked.",
-    ],
-    examples: [{
-      line: "raftkv snapshot save monday.backup",
-      meaning: "Back up a cluster on this machine",
-    }, {
-      line: "raftkv snapshot save - | gzip > monday.backup.gz",
-      meaning: "Compress the backup as it arrives",
-    }],
-    run: async (invocation, path) => (await import("./snapshot/save.ts")).save(invocation, path),
-  }, {
-    name: "list",
-    summary: "List the scheduled backups in a directory",
-    usage: "[DIR]",
-    arity: [0, 1],
-    flags: [
-      { name: "store", value: "ID", summary: "list only the backups of this store" },
-      { name: "latest", summary: "print only the path of the latest sound backup" },
-    ],
-    details: [
-      "--latest skips and reports damaged files. If DIR has the backups of several stores, it " +
-      "names them and fails: choose one with --store. DIR defaults to RAFTKV_BACKUP_DIR.",
-    ],
-    examples: [{
-      line: "raftkv snapshot list /var/lib/raftkv-backups --latest",
-      meaning: "Find the backup to restore",
-    }],
-    run: async (invocation, directory) =>
-      (await import("./snapshot/list.ts")).list(invocation, directory),
-  }, {
-    name: "remove",
-    summary: "Delete the scheduled backups of an earlier store",
-    usage: "[DIR]",
-    arity: [0, 1],
-    flags: [
-      { name: "store", value: "ID", summary: "the store, as snapshot list and health name it" },
-      { name: "force", summary: "delete them even if no later backup is in DIR" },
-      { name: "yes", summary: "do not ask for confirmation" },
-    ],
-    details: [
-      "A node deletes only the backups of its own store. Run this on each machine that has others. " +
-      "DIR defaults to RAFTKV_BACKUP_DIR.",
-    ],
-    examples: [{
-      line: "raftkv snapshot remove /var/lib/raftkv-backups --store 5e1f09c3a7d24b68",
-      meaning: "Delete the backups from before a restore",
-    }],
-    run: async (invocation, directory) =>
-      (await import("./snapshot/remove.ts")).remove(invocation, directory),
-  }, {
-    name: "inspect",
-    summary: "Check a backup and summarize it",
-    usage: "FILE",
-    arity: [1, 1],
-    details: ["With - as FILE it reads standard input."],
-    examples: [{
-      line: "raftkv snapshot inspect monday.backup",
-      meaning: "Check a backup and show its content",
-    }],
-    run: async (invocation, path) =>
-      (await import("./snapshot/restore.ts")).inspect(invocation, path),
-  }, {
-    name: "restore",
-    summary: "Create a data directory from a backup",
-    usage: "FILE",
-    arity: [1, 1],
-    flags: [
-      { name: "data", value: "DIR", summary: "data directory to create; must be empty or new" },
-      { name: "id", value: "ID", summary: "id of this member in the new cluster" },
-      { name: "cluster", value: "LIST", summary: "all members, as in n1=http://10.0.0.1:8001" },
-      { name: "cluster-name", value: "NAME", summary: "any name, the same for all members" },
-      { name: "token", value: "NAME", summary: "same as --cluster-name" },
-      { name: "bump-revision", value: "N", summary: "skip N revisions (default 1000000000)" },
-    ],
-    details: [
-      "Run it once for each member of the new cluster, with the same FILE, --cluster and " +
-      "--cluster-name, and with the member's own --id and --data. Then start the nodes. The new " +
-      "cluster has a new id. To restore the same file for another cluster, use another " +
-      "--cluster-name.",
-      "--data, --id and --cluster default to RAFTKV_DATA, RAFTKV_ID and RAFTKV_CLUSTER.",
-      "With - as FILE it reads standard input. Writes after the backup are gone, and tokens " +
-      "that were revoked since are valid again.",
-    ],
-    examples: [{
-      line: "raftkv snapshot restore monday.backup --data /var/lib/raftkv --id n1 " +
-        "--cluster n1=http://10.0.0.1:8001,n2=http://10.0.0.2:8001,n3=http://10.0.0.3:8001",
-      meaning: "Create the data directory of n1; do the same for n2 and n3 on their hosts",
-    }],
-    run: async (invocation, path) =>
-      (await import("./snapshot/restore.ts")).restore(invocation, path),
-  }, {
-    name: "take",
-    summary: "Make each node write a snapshot to its own disk",
-    ignoresArgument: true,
-    details: [
-      "Each node also deletes the log before its previous snapshot.",
-    ],
-    run: take,
-  }],
+  subcommands: [
+    defineCommand({
+      name: "save",
+      summary: "Write a backup to a file or to standard output",
+      usage: "FILE",
+      arity: [1, 1],
+      flags: [{ name: "stale", summary: "save what one node has, without a majority" }],
+      details: [
+        "The cluster keeps serving requests meanwhile. The file appears only when it is complete, " +
+        "and only its owner can read it.",
+        "With - as FILE, or with a pipe or a device, the backup is streamed and the report goes to " +
+        "standard error. The backup is whole only if the exit code is 0.",
+        "A backup with --stale may lack acknowledged writes. The file is marked, and inspect and " +
+        "restore say so.",
+        "A backup of a newer release is kept if its checksum is right. A note says what was not checked.",
+      ],
+      examples: [{
+        line: "raftkv snapshot save monday.backup",
+        meaning: "Back up a cluster on this machine",
+      }, {
+        line: "raftkv snapshot save - | gzip > monday.backup.gz",
+        meaning: "Compress the backup as it arrives",
+      }],
+      run: async (invocation, path) => (await import("./snapshot/save.ts")).save(invocation, path),
+    }),
+    defineCommand({
+      name: "list",
+      summary: "List the scheduled backups in a directory",
+      usage: "[DIR]",
+      arity: [0, 1],
+      flags: [
+        { name: "store", value: "ID", summary: "list only the backups of this store" },
+        { name: "latest", summary: "print only the path of the latest sound backup" },
+      ],
+      details: [
+        "--latest skips and reports damaged files. If DIR has the backups of several stores, it " +
+        "names them and fails: choose one with --store. DIR defaults to RAFTKV_BACKUP_DIR.",
+      ],
+      examples: [{
+        line: "raftkv snapshot list /var/lib/raftkv-backups --latest",
+        meaning: "Find the backup to restore",
+      }],
+      run: async (invocation, directory) =>
+        (await import("./snapshot/list.ts")).list(invocation, directory),
+    }),
+    defineCommand({
+      name: "remove",
+      summary: "Delete the scheduled backups of an earlier store",
+      usage: "[DIR]",
+      arity: [0, 1],
+      flags: [
+        { name: "store", value: "ID", summary: "the store, as snapshot list and health name it" },
+        { name: "force", summary: "delete them even if no later backup is in DIR" },
+        { name: "yes", summary: "do not ask for confirmation" },
+      ],
+      details: [
+        "A node deletes only the backups of its own store. Run this on each machine that has others. " +
+        "DIR defaults to RAFTKV_BACKUP_DIR.",
+      ],
+      examples: [{
+        line: "raftkv snapshot remove /var/lib/raftkv-backups --store 5e1f09c3a7d24b68",
+        meaning: "Delete the backups from before a restore",
+      }],
+      run: async (invocation, directory) =>
+        (await import("./snapshot/remove.ts")).remove(invocation, directory),
+    }),
+    defineCommand({
+      name: "inspect",
+      summary: "Check a backup and summarize it",
+      usage: "FILE",
+      arity: [1, 1],
+      details: ["With - as FILE it reads standard input."],
+      examples: [{
+        line: "raftkv snapshot inspect monday.backup",
+        meaning: "Check a backup and show its content",
+      }],
+      run: async (invocation, path) =>
+        (await import("./snapshot/restore.ts")).inspect(invocation, path),
+    }),
+    defineCommand({
+      name: "restore",
+      summary: "Create a data directory from a backup",
+      usage: "FILE",
+      arity: [1, 1],
+      flags: [
+        { name: "data", value: "DIR", summary: "data directory to create; must be empty or new" },
+        { name: "id", value: "ID", summary: "id of this member in the new cluster" },
+        { name: "cluster", value: "LIST", summary: "all members, as in n1=http://10.0.0.1:8001" },
+        { name: "cluster-name", value: "NAME", summary: "any name, the same for all members" },
+        { name: "token", value: "NAME", summary: "same as --cluster-name" },
+        { name: "bump-revision", value: "N", summary: "skip N revisions (default 1000000000)" },
+      ],
+      details: [
+        "Run it once for each member of the new cluster, with the same FILE, --cluster and " +
+        "--cluster-name, and with the member's own --id and --data. Then start the nodes. The new " +
+        "cluster has a new id. To restore the same file for another cluster, use another " +
+        "--cluster-name.",
+        "--data, --id and --cluster default to RAFTKV_DATA, RAFTKV_ID and RAFTKV_CLUSTER.",
+        "With - as FILE it reads standard input. Writes after the backup are gone, and tokens " +
+        "that were revoked since are valid again.",
+      ],
+      examples: [{
+        line: "raftkv snapshot restore monday.backup --data /var/lib/raftkv --id n1 " +
+          "--cluster n1=http://10.0.0.1:8001,n2=http://10.0.0.2:8001,n3=http://10.0.0.3:8001",
+        meaning: "Create the data directory of n1; do the same for n2 and n3 on their hosts",
+      }],
+      run: async (invocation, path) =>
+        (await import("./snapshot/restore.ts")).restore(invocation, path),
+    }),
+    defineCommand({
+      name: "take",
+      summary: "Make each node write a snapshot to its own disk",
+      ignoresArgument: true,
+      details: [
+        "Each node also deletes the log before its previous snapshot.",
+      ],
+      run: take,
+    }),
+  ],
 };
 
 /** Fails unless every endpoint writes a snapshot. */

@@ -10,14 +10,14 @@ import {
 } from "@raftkv/core/api";
 import { nameOf } from "@raftkv/core/raft";
 import { describeSkew } from "./cluster/node_report.ts";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import type { Style } from "../terminal/style.ts";
 import { type Column, tableLines } from "../terminal/table.ts";
 
 /** Shows role, term and log positions of every node. */
-export const statusCommand: Command = {
+export const statusCommand: Command = defineCommand({
   name: "status",
   summary: "Show role, term and log of every node",
   details: [
@@ -32,7 +32,7 @@ export const statusCommand: Command = {
     },
   ],
   run: status,
-};
+});
 
 async function status(invocation: Invocation): Promise<ExitCode> {
   await using client = connectFor(invocation);

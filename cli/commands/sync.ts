@@ -1,9 +1,9 @@
 // `raftkv sync`: makes a prefix equal to a file or folder.
 
-import type { Command } from "../command.ts";
+import { type Command, defineCommand } from "../command.ts";
 
 /** Writes the differences between files and the keys of a prefix. */
-export const syncCommand: Command = {
+export const syncCommand: Command = defineCommand({
   name: "sync",
   summary: "Make the keys of a prefix equal to a file or folder",
   usage: "SOURCE PREFIX",
@@ -41,4 +41,4 @@ export const syncCommand: Command = {
     "--prune": "write --delete",
   },
   run: async (invocation) => (await import("./sync/run_sync.ts")).sync(invocation),
-};
+});

@@ -1,7 +1,7 @@
 // `raftkv token`: creates, binds, revokes and lists tokens.
 
 import type { TokenOptions } from "@raftkv/client";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
@@ -23,7 +23,7 @@ export const tokenCommand: Command = {
     "--token-file.",
   ],
   subcommands: [
-    {
+    defineCommand({
       name: "create",
       summary: "Create a token",
       usage: "NAME",
@@ -37,8 +37,8 @@ export const tokenCommand: Command = {
         meaning: "Create a token with all rights for a day's work",
       }],
       run: create,
-    },
-    {
+    }),
+    defineCommand({
       name: "bind",
       summary: "Give roles to a client certificate",
       usage: "NAME",
@@ -61,19 +61,25 @@ export const tokenCommand: Command = {
         meaning: "Give all rights to the certificate with CN=kube-apiserver",
       }],
       run: bind,
-    },
-    { name: "revoke", summary: "Revoke a token", usage: "NAME", arity: [1, 1], run: revoke },
-    {
+    }),
+    defineCommand({
+      name: "revoke",
+      summary: "Revoke a token",
+      usage: "NAME",
+      arity: [1, 1],
+      run: revoke,
+    }),
+    defineCommand({
       name: "list",
       summary: "List the tokens",
       ignoresArgument: true,
       examples: [{ line: "raftkv token list", meaning: "Show the names and roles of all tokens" }],
       run: list,
-    },
+    }),
   ],
 };
 
-function tokenOptionsOf({ flags }: Invocation): TokenOptions {
+function tokenOptionsOf({ flags }: Invocation<never, "role" | "ttl">): TokenOptions {
   const roles = flags.all("role").flatMap((names) => names.split(","));
   if (roles.length === 0) {
     throw new UsageError("A token needs a --role; raftkv role list shows them");
@@ -81,7 +87,10 @@ function tokenOptionsOf({ flags }: Invocation): TokenOptions {
   return { roles, ttl: secondsIn(flags, "ttl") };
 }
 
-async function create(invocation: Invocation, name: string): Promise<ExitCode> {
+async function create(
+  invocation: Invocation<never, "role" | "ttl">,
+  name: string,
+): Promise<ExitCode> {
   const options = tokenOptionsOf(invocation);
   await using client = connectFor(invocation);
   const created = await client.auth.createToken(name, options);
@@ -89,7 +98,10 @@ async function create(invocation: Invocation, name: string): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-async function bind(invocation: Invocation, name: string): Promise<ExitCode> {
+async function bind(
+  invocation: Invocation<never, "common-name" | "role" | "ttl">,
+  name: string,
+): Promise<ExitCode> {
   const options = {
     ...tokenOptionsOf(invocation),
     commonName: invocation.flags.get("common-name"),

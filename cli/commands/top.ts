@@ -3,7 +3,7 @@
 import { type ConnectedClient, KvError } from "@raftkv/client";
 import type { MemberJson, ResponseOf, TypeOf } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { namedEndpointsOf, type NodeResult, requestEach } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure } from "../failures.ts";
@@ -11,7 +11,7 @@ import type { Style } from "../terminal/style.ts";
 import { type Column, tableLines } from "../terminal/table.ts";
 
 /** Shows the requests, connections and watches of each client, summed over the nodes. */
-export const topCommand: Command = {
+export const topCommand: Command = defineCommand({
   name: "top",
   summary: "Show requests, connections and watches by client",
   details: [
@@ -27,7 +27,7 @@ export const topCommand: Command = {
     { line: "raftkv top --node http://localhost:8001", meaning: "Show the clients of one node" },
   ],
   run: top,
-};
+});
 
 type Load = TypeOf<"ClientLoad">;
 

@@ -1,7 +1,7 @@
 // `raftkv txn`: runs a transaction from a file.
 
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { jsonParts } from "@raftkv/core/api/json-scanner";
 import { readInput } from "../context.ts";
@@ -12,7 +12,7 @@ import { connectFor } from "../connect/connection.ts";
 import { binaryOf, listedPair, type Pair, printableJsonText } from "../terminal/printable.ts";
 
 /** Runs a transaction from a file. */
-export const txnCommand: Command = {
+export const txnCommand: Command = defineCommand({
   name: "txn",
   summary: "Run a transaction",
   usage: "FILE",
@@ -37,7 +37,7 @@ export const txnCommand: Command = {
   ],
   mistakes: { missing: "FILE has the transaction as JSON, and - is standard input" },
   run: txn,
-};
+});
 
 async function txn(invocation: Invocation, path: string): Promise<ExitCode> {
   const fields = await readJsonFile(invocation, path);

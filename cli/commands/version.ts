@@ -1,11 +1,11 @@
 // `raftkv version`: shows the version.
 
-import type { Command } from "../command.ts";
+import { type Command, defineCommand } from "../command.ts";
 import { EXIT } from "../exit_code.ts";
 import meta from "../deno.json" with { type: "json" };
 
 /** Shows the version of this program. */
-export const versionCommand: Command = {
+export const versionCommand: Command = defineCommand({
   name: "version",
   summary: "Show the version",
   details: [
@@ -16,4 +16,4 @@ export const versionCommand: Command = {
     await output.result({ json: { version: meta.version }, text: `raftkv ${meta.version}` });
     return EXIT.ok;
   },
-};
+});

@@ -1,6 +1,6 @@
 // `raftkv wal`: shows or checks a data directory.
 
-import type { Command } from "../command.ts";
+import { type Command, defineCommand } from "../command.ts";
 
 /** Prints the records of a data directory, or checks its files. */
 export const walCommand: Command = {
@@ -12,23 +12,27 @@ export const walCommand: Command = {
     "corruption: the node was writing it, or crashed while writing it, and removes it without " +
     "losing an acknowledged write.",
   ],
-  subcommands: [{
-    name: "dump",
-    summary: "Print each snapshot, segment and record as a line",
-    usage: "DIR",
-    arity: [1, 1],
-    examples: [{
-      line: "raftkv wal dump data/n1 --json",
-      meaning: "Print every record as a line of JSON",
-    }],
-    run: async (invocation, path) => (await import("./wal/subcommands.ts")).dump(invocation, path),
-  }, {
-    name: "verify",
-    summary: "Check all files, and show whether a node would start",
-    usage: "DIR",
-    arity: [1, 1],
-    examples: [{ line: "raftkv wal verify data/n1", meaning: "Check a data directory" }],
-    run: async (invocation, path) =>
-      (await import("./wal/subcommands.ts")).verify(invocation, path),
-  }],
+  subcommands: [
+    defineCommand({
+      name: "dump",
+      summary: "Print each snapshot, segment and record as a line",
+      usage: "DIR",
+      arity: [1, 1],
+      examples: [{
+        line: "raftkv wal dump data/n1 --json",
+        meaning: "Print every record as a line of JSON",
+      }],
+      run: async (invocation, path) =>
+        (await import("./wal/subcommands.ts")).dump(invocation, path),
+    }),
+    defineCommand({
+      name: "verify",
+      summary: "Check all files, and show whether a node would start",
+      usage: "DIR",
+      arity: [1, 1],
+      examples: [{ line: "raftkv wal verify data/n1", meaning: "Check a data directory" }],
+      run: async (invocation, path) =>
+        (await import("./wal/subcommands.ts")).verify(invocation, path),
+    }),
+  ],
 };

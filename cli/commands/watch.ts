@@ -2,7 +2,7 @@
 
 import type { Client, WatchEvent, WatchOptions } from "@raftkv/client";
 import { responseJson } from "../terminal/output.ts";
-import type { Command, Invocation } from "../command.ts";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import type { Sink } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
@@ -21,7 +21,7 @@ import { type Moment, MOMENT_HELP, momentIn, revisionToRead } from "../parse/mom
 import { counted } from "../parse/units.ts";
 
 /** Prints changes of keys until it is stopped. */
-export const watchCommand: Command = {
+export const watchCommand: Command = defineCommand({
   name: "watch",
   summary: "Print changes as they happen",
   usage: "[PREFIX]",
@@ -59,13 +59,15 @@ export const watchCommand: Command = {
       "watch takes one prefix and runs no program; pipe raftkv watch PREFIX --json into one",
   },
   run: watch,
-};
+});
 
-async function watch(invocation: Invocation): Promise<ExitCode> {
+async function watch(
+  invocation: Invocation<"initial" | "prev", "key" | "from" | "since">,
+): Promise<ExitCode> {
   const { flags, output, context } = invocation;
   const [prefix = ""] = invocation.positionals;
   const key = flags.get("key");
-  const [from, other] = ["from", "since"].flatMap((name) => momentIn(flags, name) ?? []);
+  const [from, other] = (["from", "since"] as const).flatMap((name) => momentIn(flags, name) ?? []);
   if (other !== undefined) throw new UsageError("Cannot use --since together with --from");
   if (key !== undefined && invocation.positionals.length > 0) {
     throw new UsageError("Cannot use PREFIX together with --key");

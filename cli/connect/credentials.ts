@@ -2,7 +2,7 @@
 
 import type { TlsOptions } from "@raftkv/client";
 import { readCertificates, readChain, readToken } from "@raftkv/server/credentials";
-import type { Invocation } from "../command.ts";
+import type { CommonOption, Invocation } from "../command.ts";
 import { reasonOf, UsageError } from "../failures.ts";
 
 /** The credentials of a command. */
@@ -21,16 +21,23 @@ export function credentialsOf(invocation: Invocation): ClientCredentials {
 }
 
 /** The flags that name an authority, a client certificate and its key. */
-type TlsFlags = readonly [ca: string, cert: string, key: string];
+type TlsFlags<Name extends string> = readonly [
+  ca: Name | CommonOption,
+  cert: Name | CommonOption,
+  key: Name | CommonOption,
+];
 
-const TLS_FLAGS: TlsFlags = ["cacert", "client-cert", "client-key"];
+const TLS_FLAGS: TlsFlags<never> = ["cacert", "client-cert", "client-key"];
 
 /**
  * Reads the certificates for another server, which has flags of its own.
  *
  * @throws {UsageError} if a file cannot be used
  */
-export function certificatesOf(invocation: Invocation, names: TlsFlags): TlsOptions | undefined {
+export function certificatesOf<Name extends string>(
+  invocation: Invocation<never, Name>,
+  names: TlsFlags<NoInfer<Name>>,
+): TlsOptions | undefined {
   return usable(() => tlsOf(invocation, names));
 }
 
@@ -63,7 +70,10 @@ function tokenOf(invocation: Invocation): string | undefined {
   return file === null ? undefined : readToken(file);
 }
 
-function tlsOf(invocation: Invocation, names: TlsFlags): TlsOptions | undefined {
+function tlsOf<Name extends string>(
+  invocation: Invocation<never, Name>,
+  names: TlsFlags<NoInfer<Name>>,
+): TlsOptions | undefined {
   const [ca = null, cert = null, key = null] = names.map((name) => fileOf(invocation, name));
   if (cert !== null && key !== null) return readCertificates({ ca, cert, key });
   if (cert !== key) {
@@ -72,7 +82,10 @@ function tlsOf(invocation: Invocation, names: TlsFlags): TlsOptions | undefined 
   return ca === null ? undefined : { ca: readChain(ca) };
 }
 
-function fileOf({ flags, context }: Invocation, name: string) {
+function fileOf<Name extends string>(
+  { flags, context }: Invocation<never, Name>,
+  name: NoInfer<Name> | CommonOption,
+) {
   const flag = flags.get(name);
   if (flag !== undefined) return { path: flag, source: `--${name}` };
   const source = `RAFTKV_${name.replace("-", "_").toUpperCase()}`;

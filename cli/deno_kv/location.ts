@@ -3,11 +3,11 @@
 import type { Flag } from "../command.ts";
 
 /** The flag that names the cluster's side of a move. */
-export const DATABASE_FLAG: Flag = {
+export const DATABASE_FLAG = {
   name: "database",
   value: "NAME",
   summary: "Deno KV database of the cluster (default: default)",
-};
+} as const satisfies Flag;
 
 const SQLITE_HEADER = "SQLite format 3\0";
 

@@ -76,7 +76,7 @@ export class RemoteDatabase implements Source, Target, AsyncDisposable {
  *
  * @throws {UsageError} if it is not valid
  */
-export function databaseOf({ flags }: Invocation): string {
+export function databaseOf({ flags }: Invocation<never, "database">): string {
   const name = flags.get("database") ?? "default";
   asUsage(() => checkDatabaseName(name));
   return name;

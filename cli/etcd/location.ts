@@ -1,11 +1,11 @@
 // Recognizes a running etcd on a command line.
 
-import type { Flag, Invocation } from "../command.ts";
+import type { Flag, Invocation, OptionName } from "../command.ts";
 import { DirectConnections } from "../connect/client_transport.ts";
 import { timeoutMsOf } from "../connect/connection.ts";
 
 /** The flags with the credentials for etcd. The global ones are for the cluster. */
-export const ETCD_FLAGS: readonly Flag[] = [
+export const ETCD_FLAGS = [
   {
     name: "user",
     value: "NAME[:PASSWORD]",
@@ -14,15 +14,21 @@ export const ETCD_FLAGS: readonly Flag[] = [
   { name: "etcd-cacert", value: "FILE", summary: "CA certificate of etcd" },
   { name: "etcd-cert", value: "FILE", summary: "client certificate for etcd" },
   { name: "etcd-key", value: "FILE", summary: "its private key" },
-];
+] as const satisfies readonly Flag[];
+
+/** The name of one of those flags. */
+export type EtcdOption = OptionName<(typeof ETCD_FLAGS)[number]>;
 
 /** Returns the first flag for etcd on a command line, or undefined. */
-export function etcdFlagIn({ flags }: Invocation): string | undefined {
+export function etcdFlagIn({ flags }: Invocation<never, EtcdOption>): string | undefined {
   return ETCD_FLAGS.find(({ name }) => flags.get(name) !== undefined)?.name;
 }
 
 /** Whether a URL names etcd, not a server of Deno KV. It asks the server if the command line does not tell. */
-export async function isEtcdServer(invocation: Invocation, url: string): Promise<boolean> {
+export async function isEtcdServer(
+  invocation: Invocation<never, EtcdOption | "database">,
+  url: string,
+): Promise<boolean> {
   if (etcdFlagIn(invocation) !== undefined) return true;
   if (URL.parse(url)?.pathname !== "/" || invocation.flags.get("database") !== undefined) {
     return false;

@@ -2,6 +2,7 @@
 
 import { EtcdClient, type EtcdPage, type EtcdPair } from "@raftkv/server/etcd-client";
 import type { Invocation } from "../command.ts";
+import type { EtcdOption } from "./location.ts";
 import { certificatesOf } from "../connect/credentials.ts";
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import { printable } from "../terminal/printable.ts";
@@ -31,7 +32,10 @@ export class EtcdSource implements Disposable {
   readonly #user: readonly [name: string, password: string] | undefined;
 
   /** @throws {UsageError} if the URL or a flag cannot be used */
-  constructor(invocation: Invocation, { url, ...limits }: CallLimits & { readonly url: string }) {
+  constructor(
+    invocation: Invocation<never, EtcdOption>,
+    { url, ...limits }: CallLimits & { readonly url: string },
+  ) {
     const parsed = URL.parse(url);
     if (parsed === null || parsed.href !== `${parsed.origin}/`) {
       throw new UsageError("Cannot use the URL of etcd: Expected one like http://10.0.0.1:2379");
@@ -103,7 +107,9 @@ export function sizeOf({ key, value }: EtcdPair): number {
   return key.length + value.length;
 }
 
-function userOf({ flags, context }: Invocation): [name: string, password: string] | undefined {
+function userOf(
+  { flags, context }: Invocation<never, EtcdOption>,
+): [name: string, password: string] | undefined {
   const [name, ...rest] = flags.get("user")?.split(":") ?? [];
   if (name === undefined) return undefined;
   const password = rest.length > 0 ? rest.join(":") : context.env("RAFTKV_ETCD_PASSWORD");

@@ -35,7 +35,7 @@ export interface FoundCommand extends NamedCommand {
 /** The arguments and flags of a command. */
 export interface ParsedLine {
   readonly positionals: readonly string[];
-  readonly flags: FlagValues;
+  readonly flags: FlagValues<string, string>;
 }
 
 /** Flags that mean the command `version`. */
@@ -176,7 +176,7 @@ export function asksForHelp(args: readonly string[]): boolean {
 }
 
 interface Parsed {
-  readonly values: FlagValues;
+  readonly values: FlagValues<string, string>;
   /** The arguments; with `stopEarly`, all words from the first argument on. */
   readonly words: readonly string[];
   /** The first unknown flag. */
@@ -248,7 +248,7 @@ function unmasked(word: unknown): string {
   return text.startsWith("\0-") ? text.slice(1) : text;
 }
 
-function flagValues(parsed: Readonly<Record<string, unknown>>): FlagValues {
+function flagValues(parsed: Readonly<Record<string, unknown>>): FlagValues<string, string> {
   const all = (name: string): string[] => {
     const value = parsed[name];
     return Array.isArray(value) ? value.map(unmasked) : [];

@@ -2,8 +2,7 @@
 
 import type { Flag } from "../command.ts";
 
-/** Flags that every command understands. */
-export const COMMON_FLAGS: readonly Flag[] = [
+const FLAGS = [
   {
     name: "endpoints",
     value: "URLS",
@@ -26,4 +25,10 @@ export const COMMON_FLAGS: readonly Flag[] = [
   { name: "client-key", value: "FILE", summary: "its private key (default: RAFTKV_CLIENT_KEY)" },
   { name: "json", summary: "print JSON, also for errors" },
   { name: "help", summary: "show this help" },
-];
+] as const satisfies readonly Flag[];
+
+/** The flags that every command understands. */
+export const COMMON_FLAGS: readonly Flag[] = FLAGS;
+
+/** One of them, with its name as a type. */
+export type CommonFlag = (typeof FLAGS)[number];

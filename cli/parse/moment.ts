@@ -2,7 +2,7 @@
 
 import { type Client, KvError, type ReadOptions } from "@raftkv/client";
 import { parseDuration } from "@raftkv/core/duration/internal";
-import type { FlagValues } from "../command.ts";
+import type { CommonOption, FlagValues } from "../command.ts";
 import { UsageError } from "../failures.ts";
 import { parseTime } from "./calendar.ts";
 import { parseCount } from "./units.ts";
@@ -55,7 +55,10 @@ function agoMsIn(text: string): number | null {
  *
  * @throws {UsageError} if it is none
  */
-export function momentIn(flags: FlagValues, name: string): Moment | undefined {
+export function momentIn<Name extends string>(
+  flags: FlagValues<never, Name>,
+  name: NoInfer<Name> | CommonOption,
+): Moment | undefined {
   const text = flags.get(name);
   return text === undefined ? undefined : parseMoment(text, `--${name}`);
 }

@@ -5,20 +5,23 @@ import type { Flag, FlagValues } from "../command.ts";
 import { momentIn, revisionToRead } from "./moment.ts";
 
 /** Reads the store as it was at an earlier revision or time. */
-export const AT_FLAG: Flag = {
+export const AT_FLAG = {
   name: "at",
   value: "WHEN",
   summary: "read at a revision or time within the history, such as 1200, 10m, 09:30 or yesterday",
-};
+} as const satisfies Flag;
 
 /** Reads from any node, even from one without a connection to the others. */
-export const STALE_FLAG: Flag = {
+export const STALE_FLAG = {
   name: "stale",
   summary: "read from any node, which may have old data",
-};
+} as const satisfies Flag;
 
 /** Returns the options that `--at` and `--stale` stand for. */
-export async function readOptionsOf(client: Client, flags: FlagValues): Promise<ReadOptions> {
+export async function readOptionsOf(
+  client: Client,
+  flags: FlagValues<"stale", "at">,
+): Promise<ReadOptions> {
   const moment = momentIn(flags, AT_FLAG.name);
   const consistency = flags.has(STALE_FLAG.name) ? "stale" : "linearizable";
   if (moment === undefined) return { consistency };

@@ -1,7 +1,7 @@
 // Numbers, durations and revisions on the command line.
 
 import { parseDuration, UNIT_MS } from "@raftkv/core/duration/internal";
-import type { FlagValues } from "../command.ts";
+import type { CommonOption, FlagValues } from "../command.ts";
 import { UsageError } from "../failures.ts";
 
 /** Parses a duration or a number of seconds into milliseconds; returns null for 0 and anything else. */
@@ -14,7 +14,10 @@ export function parseDurationMs(text: string): number | null {
  *
  * @throws {UsageError} if it is not a duration
  */
-export function durationMsIn(flags: FlagValues, name: string): number | undefined {
+export function durationMsIn<Name extends string>(
+  flags: FlagValues<never, Name>,
+  name: NoInfer<Name> | CommonOption,
+): number | undefined {
   const text = flags.get(name);
   const durationMs = text === undefined ? undefined : parseDurationMs(text);
   if (durationMs !== null) return durationMs;
@@ -42,7 +45,10 @@ export function parseSeconds(text: string, name: string): number {
  *
  * @throws as {@linkcode parseSeconds}
  */
-export function secondsIn(flags: FlagValues, name: string): number | undefined {
+export function secondsIn<Name extends string>(
+  flags: FlagValues<never, Name>,
+  name: NoInfer<Name> | CommonOption,
+): number | undefined {
   const text = flags.get(name);
   return text === undefined ? undefined : parseSeconds(text, `--${name}`);
 }
@@ -77,7 +83,11 @@ export function parseCount(text: string, name: string, { min = 0 } = {}): number
  *
  * @throws {UsageError} if it is not a whole number of at least `min`
  */
-export function countIn(flags: FlagValues, name: string, { min = 0 } = {}): number | undefined {
+export function countIn<Name extends string>(
+  flags: FlagValues<never, Name>,
+  name: NoInfer<Name> | CommonOption,
+  { min = 0 } = {},
+): number | undefined {
   const text = flags.get(name);
   return text === undefined ? undefined : parseCount(text, `--${name}`, { min });
 }

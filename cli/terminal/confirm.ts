@@ -1,31 +1,73 @@
 // Asks the user before a command does something grave.
 
 import type { Invocation } from "../command.ts";
-import { UsageError } from "../failures.ts";
+import { CommandFailure, UsageError } from "../failures.ts";
 
-/**
- * Writes an explanation to standard error, and returns whether the user typed `word` to confirm.
- *
- * @throws {UsageError} if standard input is not a terminal
- */
-export async function confirm(
-  { context, output }: Invocation,
-  { explanation, word }: { readonly explanation: string; readonly word: string },
-): Promise<boolean> {
-  const { stderr, stdin, isInteractive } = context;
-  if (!isInteractive || output.isJson) {
-    throw new UsageError("Cannot ask for confirmation without a terminal: Add --yes to continue");
-  }
-  await stderr.write(`${explanation}\n\nType ${word} to continue: `);
-  const answer = await firstLine(stdin);
-  const isShort = answer !== "" && answer !== word && word.startsWith(answer.toLowerCase());
-  if (isShort) await output.note(`only the whole word ${word} confirms`);
-  return answer === word;
+/** A question before a change. */
+export interface Question {
+  /** Tells the person what the command is about to do. */
+  readonly explanation: string;
+  /** The word that confirms; `yes` if not given. */
+  readonly word?: string;
+  /** The message after any other answer; "Nothing was changed" if not given. */
+  readonly refusal?: string;
+  /** Ends the wait for the answer, which then counts as no. */
+  readonly signal?: AbortSignal | undefined;
 }
 
-/** Whether a person sees a question and can answer it. */
-export function mayAsk({ context, flags, output }: Invocation): boolean {
-  return context.isInteractive && context.stderr.isTerminal && !output.isJson && !flags.has("yes");
+/**
+ * Returns once the user has agreed, by `--yes` or by an answer.
+ *
+ * @throws {UsageError} if nobody can be asked
+ * @throws {CommandFailure} if the person does not agree
+ */
+export async function confirm(invocation: Invocation<"yes">, question: Question): Promise<void> {
+  const { context, flags, output } = invocation;
+  const { explanation, word = "yes", refusal = "Nothing was changed", signal } = question;
+  if (flags.has("yes")) return;
+  if (!canAnswer(invocation)) {
+    throw new UsageError("Cannot ask for confirmation without a terminal: Add --yes to continue");
+  }
+  await context.stderr.write(`${explanation}\n\nType ${word} to continue: `);
+  const stopped = new Promise<string>((resolve) => {
+    if (signal?.aborted) resolve("");
+    signal?.addEventListener("abort", () => resolve(""), { once: true });
+  });
+  const answer = await Promise.race([firstLine(context.stdin), stopped]);
+  if (answer === word) return;
+  const isShort = answer !== "" && word.startsWith(answer.toLowerCase());
+  if (isShort) await output.note(`only the whole word ${word} confirms`);
+  throw new CommandFailure(refusal, { code: "not_agreed" });
+}
+
+/**
+ * Gives a warning, if there is one. A person who sees it must confirm, and a script continues.
+ *
+ * @param options `subject` tells the person in a sentence what the command is about to do.
+ * @throws {CommandFailure} if the person does not agree
+ */
+export async function confirmWarning(
+  invocation: Invocation<"yes">,
+  { subject, warning, signal }: Pick<Question, "signal"> & {
+    readonly subject?: string;
+    readonly warning: string | null;
+  },
+): Promise<void> {
+  if (warning === null) return;
+  if (!mayAsk(invocation)) return await invocation.output.note(warning);
+  const explanation = `${subject === undefined ? "" : `${subject}\n`}warning: ${warning}`;
+  await confirm(invocation, { explanation, signal });
+}
+
+/** Whether a person can type an answer. */
+export function canAnswer({ context, output }: Invocation): boolean {
+  return context.isInteractive && !output.isJson;
+}
+
+/** Whether a person sees a question, can answer it, and has not passed `--yes`. */
+export function mayAsk(invocation: Invocation<"yes">): boolean {
+  const { context, flags } = invocation;
+  return canAnswer(invocation) && context.stderr.isTerminal && !flags.has("yes");
 }
 
 async function firstLine(stream: ReadableStream<Uint8Array>): Promise<string> {

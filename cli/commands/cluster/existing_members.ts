@@ -16,7 +16,7 @@ import type { ClusterPlan } from "./plan.ts";
  */
 export async function fitToMembers(
   plan: ClusterPlan,
-  { flags, output }: Invocation,
+  { flags, output }: Invocation<never, "nodes">,
 ): Promise<ClusterPlan> {
   const { nodes, dataDir } = plan;
   const existing = nodesBelow(dataDir);

@@ -16,11 +16,11 @@ export class NodeLog {
   node: string | null = null;
   /** The least level to print. */
   level: LogLevel = "info";
-  readonly #invocation: Invocation;
+  readonly #invocation: Invocation<"supervised">;
   #writing: Promise<void> = Promise.resolve();
   #waiting = 0;
 
-  constructor(invocation: Invocation) {
+  constructor(invocation: Invocation<"supervised">) {
     this.#invocation = invocation;
   }
 

@@ -17,7 +17,10 @@ const VALUE_BYTES_MAX = 65_536;
 const NOTHING = "nothing was written";
 
 /** Exports to a path or URL. */
-export async function exportDatabase(invocation: Invocation, location: string): Promise<ExitCode> {
+export async function exportDatabase(
+  invocation: Invocation<"stale", "database">,
+  location: string,
+): Promise<ExitCode> {
   const { flags, positionals, context, output } = invocation;
   if (positionals.length > 0 || flags.has("stale")) {
     throw new UsageError("Cannot use --deno-kv with a prefix or --stale: It exports a --database");

@@ -18,7 +18,10 @@ import { ServerPaths } from "../../deno_kv/server_paths.ts";
 const KEYS_SHOWN = 10;
 
 /** Imports the database at a path or URL. */
-export async function importDatabase(invocation: Invocation, location: string): Promise<ExitCode> {
+export async function importDatabase(
+  invocation: Invocation<"dry-run", "database" | "skip">,
+  location: string,
+): Promise<ExitCode> {
   const { flags, context, output } = invocation;
   if (location === "-") {
     throw new UsageError("Cannot read a Deno KV database from standard input: Name its file");

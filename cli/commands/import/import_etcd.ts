@@ -2,11 +2,13 @@
 
 import { KvError } from "@raftkv/client";
 import type { Invocation } from "../../command.ts";
+import type { EtcdOption } from "../../etcd/location.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError } from "../../failures.ts";
 import { counted, countIn, describeSeconds, durationMsIn } from "../../parse/units.ts";
 import { stopSignal } from "../../stop_signal.ts";
+import { confirmWarning } from "../../terminal/confirm.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
 import { moveFailure } from "../../deno_kv/copy.ts";
 import { TIMEOUT_MS_DEFAULT } from "../../deno_kv/remote_database.ts";
@@ -20,7 +22,10 @@ import { describeKey, EtcdTarget } from "../../etcd/target.ts";
 const KEYS_SHOWN = 10;
 
 /** Imports the etcd at a URL. */
-export async function importEtcd(invocation: Invocation, url: string): Promise<ExitCode> {
+export async function importEtcd(
+  invocation: Invocation<"dry-run" | "yes", "database" | "skip" | EtcdOption>,
+  url: string,
+): Promise<ExitCode> {
   const { flags, context } = invocation;
   if (flags.get("database") !== undefined) {
     throw new UsageError(`Cannot use --database: "${url}" is not a Deno KV database`);
@@ -38,7 +43,7 @@ export async function importEtcd(invocation: Invocation, url: string): Promise<E
 }
 
 async function store(
-  invocation: Invocation,
+  invocation: Invocation<"yes", "skip">,
   { source, limits }: { readonly source: EtcdSource; readonly limits: CallLimits },
 ): Promise<void> {
   const { flags, context, output } = invocation;
@@ -62,7 +67,8 @@ async function store(
     first = await source.head();
     const check = await UndoCheck.begin(invocation, client);
     const subject = "An import from etcd compacts the history.";
-    await check.agree("compacts", { subject, signal: limits.signal });
+    const warning = await check.forecast("compacts");
+    await confirmWarning(invocation, { subject, warning, signal: limits.signal });
     await output.track(client.raiseRevision(first.revision + 1, limits)).catch(explainHistory);
     await copy.run(first.revision, skip);
     last = await source.head();

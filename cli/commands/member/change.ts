@@ -38,7 +38,7 @@ const PAUSE_MS = 100;
  * a refusal if a node has been faster, unless there is an --expected-index.
  */
 export async function changeMembers(
-  invocation: Invocation,
+  invocation: Invocation<never, "expected-index">,
   { request, isMade, mayBeMadeByNode }: Change,
 ): Promise<Changed> {
   const { flags, output } = invocation;
@@ -67,7 +67,10 @@ export async function changeMembers(
 }
 
 /** Adds the expected index of the flags to a change. */
-export function withExpectedIndex(invocation: Invocation, body: MembersBody): MembersBody {
+export function withExpectedIndex(
+  invocation: Invocation<never, "expected-index">,
+  body: MembersBody,
+): MembersBody {
   const expectedIndex = countIn(invocation.flags, "expected-index");
   return { ...body, ...expectedIndex === undefined ? {} : { expectedIndex } };
 }

@@ -22,7 +22,10 @@ export async function list(invocation: Invocation): Promise<ExitCode> {
 }
 
 /** Adds a node. */
-export async function add(invocation: Invocation, address: string): Promise<ExitCode> {
+export async function add(
+  invocation: Invocation<"learner" | "wait", "expected-index">,
+  address: string,
+): Promise<ExitCode> {
   const url = await parseUrl(invocation, address);
   const voter = !invocation.flags.has("learner");
   if (!voter && invocation.flags.has("wait")) {
@@ -35,7 +38,7 @@ export async function add(invocation: Invocation, address: string): Promise<Exit
 
 /** Replaces a member with a new node. */
 export async function replace(
-  invocation: Invocation,
+  invocation: Invocation<"wait", "expected-index">,
 ): Promise<ExitCode> {
   const [id = "", address = ""] = invocation.positionals;
   const url = await parseUrl(invocation, address);
@@ -52,7 +55,10 @@ export async function replace(
 }
 
 /** Removes a member. */
-export async function remove(invocation: Invocation, id: string): Promise<ExitCode> {
+export async function remove(
+  invocation: Invocation<never, "expected-index">,
+  id: string,
+): Promise<ExitCode> {
   const { response } = await changeMembers(invocation, {
     request: { remove: [id] },
     isMade: ({ members }, before) =>
@@ -66,7 +72,10 @@ export async function remove(invocation: Invocation, id: string): Promise<ExitCo
 }
 
 /** Makes a learner a voter. */
-export async function promote(invocation: Invocation, id: string): Promise<ExitCode> {
+export async function promote(
+  invocation: Invocation<"wait", "expected-index">,
+  id: string,
+): Promise<ExitCode> {
   const request = { promote: [id] };
   const isMade = ({ members }: MembersAnswer) => memberNamed(id, members)?.role === "voter";
   const response = invocation.flags.has("wait")
@@ -80,7 +89,7 @@ export async function promote(invocation: Invocation, id: string): Promise<ExitC
 }
 
 /** Changes the URL of a member. */
-export async function move(invocation: Invocation): Promise<ExitCode> {
+export async function move(invocation: Invocation<never, "expected-index">): Promise<ExitCode> {
   const [id = "", address = ""] = invocation.positionals;
   const url = await parseUrl(invocation, address);
   const request = { move: [{ id, url }] };
@@ -92,7 +101,7 @@ export async function move(invocation: Invocation): Promise<ExitCode> {
 }
 
 async function takeIn(
-  invocation: Invocation,
+  invocation: Invocation<"wait", "expected-index">,
   { request, url, isThere }: {
     readonly request: MembersBody;
     readonly url: string;

@@ -24,7 +24,7 @@ import { queueStoreOf, requireQueue } from "./store.ts";
 type Selected = FailedSelection & { readonly count: number };
 
 /** Retries failed messages. It fails if one of them cannot be retried. */
-export async function retry(invocation: Invocation): Promise<ExitCode> {
+export async function retry(invocation: Invocation<"all">): Promise<ExitCode> {
   const { output } = invocation;
   await using client = connectFor(invocation, { isLong: true, isBulk: true });
   const store = queueStoreOf(client);
@@ -41,16 +41,15 @@ export async function retry(invocation: Invocation): Promise<ExitCode> {
 }
 
 /** Deletes failed messages, once the user has agreed. */
-export async function discard(invocation: Invocation): Promise<ExitCode> {
-  const { flags, output } = invocation;
+export async function discard(invocation: Invocation<"all" | "yes">): Promise<ExitCode> {
+  const { output } = invocation;
   await using client = connectFor(invocation, { isLong: true, isBulk: true });
   const store = queueStoreOf(client);
   const selected = await select(invocation, store);
   const explanation = `This deletes ${counted(selected.count, "failed message")} of the queue ` +
     `${selected.database}. No listener will get ${selected.count === 1 ? "it" : "them"} again.`;
-  const isAsked = selected.count > 0 && !flags.has("yes");
-  if (isAsked && !await confirm(invocation, { explanation, word: "yes" })) {
-    throw new CommandFailure("Nothing was deleted", { code: "not_agreed" });
+  if (selected.count > 0) {
+    await confirm(invocation, { explanation, refusal: "Nothing was deleted" });
   }
   const { changed, gone } = await apply(invocation, {
     total: selected.count,
@@ -62,7 +61,10 @@ export async function discard(invocation: Invocation): Promise<ExitCode> {
 }
 
 /** Reads the arguments, and checks that each id names a failed message. */
-async function select({ positionals, flags }: Invocation, store: QueueStore): Promise<Selected> {
+async function select(
+  { positionals, flags }: Invocation<"all">,
+  store: QueueStore,
+): Promise<Selected> {
   const database = positionals[0]!;
   const ids = [...new Set(positionals.slice(1))];
   if (flags.has("all") === ids.length > 0) {

@@ -36,7 +36,10 @@ export async function list(invocation: Invocation): Promise<ExitCode> {
 }
 
 /** Shows one queue with its oldest and its failed messages. */
-export async function show(invocation: Invocation, database: string): Promise<ExitCode> {
+export async function show(
+  invocation: Invocation<never, "limit">,
+  database: string,
+): Promise<ExitCode> {
   const { output, flags } = invocation;
   const limit = countIn(flags, "limit") ?? LIMIT_DEFAULT;
   await using client = connectFor(invocation);

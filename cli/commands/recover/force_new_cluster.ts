@@ -1,7 +1,7 @@
 // `raftkv recover --force-new-cluster`: starts a new cluster from one member.
 
 import type { Invocation } from "../../command.ts";
-import { CommandFailure, UsageError } from "../../failures.ts";
+import { UsageError } from "../../failures.ts";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { hasName, type Member, type NodeId } from "@raftkv/core/raft";
 import { parseNodeId, parseNodeUrl, recoveredMembers } from "@raftkv/server";
@@ -14,8 +14,9 @@ import { programFailure, rebuildFrom, type Rebuilt } from "./rebuild.ts";
 import { counted } from "../../parse/units.ts";
 
 /** Explains the consequences, asks for confirmation, and recovers. */
-export async function forceNewCluster(invocation: Invocation): Promise<ExitCode> {
-  const { flags } = invocation;
+export async function forceNewCluster(
+  invocation: Invocation<"force-new-cluster" | "yes", "advertise" | "data" | "id">,
+): Promise<ExitCode> {
   const settings = settingsOf(invocation);
   const { directory } = settings;
   const verifier = () => new KvStateMachine().verifier();
@@ -24,10 +25,7 @@ export async function forceNewCluster(invocation: Invocation): Promise<ExitCode>
   const isOfProgram = found.snapshots.some((each) => each.condition === "sound" && !each.isDecoded);
   if (isOfProgram) throw programFailure();
   const id = idIn(found, settings.id);
-  const explanation = explain(found);
-  if (!flags.has("yes") && !await confirm(invocation, { explanation, word: id })) {
-    throw new CommandFailure("Nothing was changed", { code: "not_agreed" });
-  }
+  await confirm(invocation, { explanation: explain(found), word: id });
   const clusterId = crypto.getRandomValues(new Uint8Array(16)).toHex();
   const nowMs = Date.now();
   let rebuilt: Rebuilt | null = null;
@@ -78,7 +76,9 @@ interface Settings {
   readonly url: string | null;
 }
 
-function settingsOf({ flags }: Invocation): Settings {
+function settingsOf(
+  { flags }: Invocation<"force-new-cluster", "advertise" | "data" | "id">,
+): Settings {
   const directory = flags.get("data");
   const name = flags.get("id");
   const id = name === undefined ? null : parseNodeId(name);

@@ -51,7 +51,10 @@ interface Candidate {
  * @throws {CommandFailure} if all of them begin later
  */
 export async function backupSource(
-  { invocation, client }: { readonly invocation: Invocation; readonly client: Client },
+  { invocation, client }: {
+    readonly invocation: Invocation<never, "store">;
+    readonly client: Client;
+  },
   { path, prefix, moment = { revision: Infinity } }: {
     readonly path: string;
     readonly prefix: string;

@@ -45,7 +45,13 @@ interface Planned {
 }
 
 /** Runs the command. */
-export async function rollback(invocation: Invocation, argument = ""): Promise<ExitCode> {
+export async function rollback(
+  invocation: Invocation<
+    "all" | "dry-run" | "include-leased" | "yes",
+    "from" | "store" | "to" | "until"
+  >,
+  argument = "",
+): Promise<ExitCode> {
   const { flags, output, context } = invocation;
   checkUsage(invocation, argument);
   await using client = connectFor(invocation, { isLong: true, isBulk: true });
@@ -75,9 +81,7 @@ export async function rollback(invocation: Invocation, argument = ""): Promise<E
     (warning === null ? "" : `\nwarning: ${warning}`);
   const isAsked = !flags.has("yes") && context.isInteractive;
   if (!isAsked && !output.isJson) await context.stderr.write(`${explanation}\n`);
-  if (!flags.has("yes") && !await confirm(invocation, { explanation, word: "yes" })) {
-    throw new CommandFailure("Nothing was changed", { code: "not_agreed" });
-  }
+  await confirm(invocation, { explanation });
   const oldest = target.from === undefined ? target.revision : plan.until;
   const mayResume = check.expectsToKeep(oldest, footprint);
   const { restored, skipped, revision } = await apply(invocation, client, {
@@ -111,7 +115,10 @@ function restoredWithLease({ changes }: RollbackPlan, skipped: readonly SkippedK
   return changes.filter(({ key, past }) => past?.lease && !unwritten.has(key)).length;
 }
 
-function checkUsage({ flags }: Invocation, argument: string): void {
+function checkUsage(
+  { flags }: Invocation<"all" | "dry-run" | "yes", "from" | "store" | "to">,
+  argument: string,
+): void {
   // An unset variable of the shell must not mean the whole store.
   if (flags.has("all") !== (argument === "")) {
     throw new UsageError("Name the keys to roll back: Either a PREFIX or --all");
@@ -127,7 +134,11 @@ function checkUsage({ flags }: Invocation, argument: string): void {
   }
 }
 
-async function planOf(invocation: Invocation, client: Client, argument: string): Promise<Planned> {
+async function planOf(
+  invocation: Invocation<"include-leased", "from" | "store" | "to" | "until">,
+  client: Client,
+  argument: string,
+): Promise<Planned> {
   const { flags, context } = invocation;
   const moment = momentIn(flags, "to");
   const last = momentIn(flags, "until");
@@ -156,7 +167,7 @@ async function planOf(invocation: Invocation, client: Client, argument: string):
 }
 
 async function apply(
-  { context, flags, output }: Invocation,
+  { context, flags, output }: Invocation<"include-leased">,
   client: Client,
   { prefix, target: { revision: to, from }, plan, mayResume }: Planned & {
     readonly mayResume: boolean;

@@ -20,7 +20,7 @@ export interface FoundMemory {
  * @throws {UsageError} if the value is neither
  */
 export function memoryShareOf(
-  { flags, context }: Pick<Invocation, "flags" | "context">,
+  { flags, context }: Pick<Invocation<never, "memory-share">, "flags" | "context">,
   { limitBytes, machineBytes }: FoundMemory,
 ): number {
   const flag = flags.get("memory-share");

@@ -17,7 +17,10 @@ import {
 } from "./backup_directory.ts";
 
 /** Prints a line for each backup, store by store; with `--latest`, only the path of the one to restore. */
-export async function list(invocation: Invocation, given?: string): Promise<ExitCode> {
+export async function list(
+  invocation: Invocation<"latest", "store">,
+  given?: string,
+): Promise<ExitCode> {
   const { flags } = invocation;
   const directory = directoryOf(invocation, given);
   const all = await storesIn(directory);

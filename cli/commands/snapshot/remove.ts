@@ -10,7 +10,10 @@ import { fileFailure } from "./backup_file.ts";
 import { directoryOf, storeAmong, storesIn } from "./backup_directory.ts";
 
 /** Deletes the backups of one store, after the user has agreed. */
-export async function remove(invocation: Invocation, given?: string): Promise<ExitCode> {
+export async function remove(
+  invocation: Invocation<"force" | "yes", "store">,
+  given?: string,
+): Promise<ExitCode> {
   const { flags, output } = invocation;
   const directory = directoryOf(invocation, given);
   const name = flags.get("store");
@@ -24,9 +27,7 @@ export async function remove(invocation: Invocation, given?: string): Promise<Ex
   const what = `${counted(backups.length, "backup")} of the store ${name}`;
   const explanation = `This deletes ${what} from ${directory}, up to revision ` +
     `${backups.at(-1)!.revision}. It cannot be undone.`;
-  if (!flags.has("yes") && !await confirm(invocation, { explanation, word: "yes" })) {
-    throw new CommandFailure("Nothing was deleted", { code: "not_agreed" });
-  }
+  await confirm(invocation, { explanation, refusal: "Nothing was deleted" });
   const removed = backups.map(({ path }) => path);
   for (const path of removed) {
     await removeBackup(path).catch((error) => {

@@ -16,6 +16,8 @@ import { restoreBackup, REVISION_LEAP } from "./new_cluster.ts";
 import { SavedMachine } from "./saved_machine.ts";
 import { counted, countIn } from "../../parse/units.ts";
 
+type RestoreOption = "data" | "id" | "cluster" | "cluster-name" | "token" | "bump-revision";
+
 /** Leaves most of the safe integers for writes and later restores. */
 const LEAP_MAX = 1e14;
 
@@ -37,7 +39,10 @@ export async function inspect({ output, context }: Invocation, path: string): Pr
 }
 
 /** Makes the data directory of one member. */
-export async function restore(invocation: Invocation, path: string): Promise<ExitCode> {
+export async function restore(
+  invocation: Invocation<never, RestoreOption>,
+  path: string,
+): Promise<ExitCode> {
   const { output } = invocation;
   const settings = settingsOf(invocation);
   const { id, members, directory } = settings;
@@ -99,8 +104,10 @@ function warningsOf({ summary: { header }, machine }: LoadedBackup): readonly st
   ];
 }
 
-function settingsOf({ flags, context }: Invocation) {
-  const setting = (name: string) => flags.get(name) ?? context.env(variableOf(name));
+function settingsOf(
+  { flags, context }: Invocation<never, RestoreOption>,
+) {
+  const setting = (name: RestoreOption) => flags.get(name) ?? context.env(variableOf(name));
   const directory = setting("data");
   const id = parseNodeId(setting("id") ?? "");
   const list = setting("cluster");

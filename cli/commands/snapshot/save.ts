@@ -16,7 +16,7 @@ import { storeOrMachine } from "./saved_machine.ts";
 import { stopSignal } from "../../stop_signal.ts";
 
 /** Saves a backup from the first node that sends one. */
-export async function save(invocation: Invocation, path: string): Promise<ExitCode> {
+export async function save(invocation: Invocation<"stale">, path: string): Promise<ExitCode> {
   const { output, context } = invocation;
   const target = await targetOf(context, path);
   await using client = connectFor(invocation, { isInOrder: true });

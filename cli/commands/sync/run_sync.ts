@@ -18,7 +18,9 @@ import { commitAtOnce, oldValuesOf, planSync, type SyncPlan } from "./plan.ts";
 import { readSource } from "./source.ts";
 
 /** Runs the command. */
-export async function sync(invocation: Invocation): Promise<ExitCode> {
+export async function sync(
+  invocation: Invocation<"check" | "delete" | "dry-run" | "show-values" | "yes", "format">,
+): Promise<ExitCode> {
   const { flags, output, context, positionals: [path = "", prefix = ""] } = invocation;
   const mayDelete = flags.has("delete");
   // An unset variable of the shell must not mean the whole store, nor shop also shop-old/.
@@ -137,13 +139,12 @@ async function forecast(
 }
 
 /** Asks a person. A script continues, unless it would delete without `--yes`. */
-async function agree(invocation: Invocation, { changes }: SyncPlan): Promise<void> {
+async function agree(invocation: Invocation<"yes">, { changes }: SyncPlan): Promise<void> {
   const { flags, context, output } = invocation;
   const isPerson = context.isInteractive && !output.isJson;
   if (flags.has("yes") || !(isPerson || changes.some(({ kind }) => kind === "delete"))) return;
   const explanation = `This changes ${counted(changes.length, "key")}.`;
-  if (await confirm(invocation, { explanation, word: "yes" })) return;
-  throw new CommandFailure("Nothing was changed", { code: "not_agreed" });
+  await confirm(invocation, { explanation });
 }
 
 /** The revisions of the writes, and their number. */

@@ -22,7 +22,7 @@ const KEY_COLUMNS = 200;
  * @throws {CommandFailure} if it has any error, or a node would refuse an entry
  */
 export async function readSource(
-  invocation: Invocation,
+  invocation: Invocation<never, "format">,
   { path, prefix }: { readonly path: string; readonly prefix: string },
 ): Promise<{ readonly entries: readonly PastEntry[]; readonly notes: readonly string[] }> {
   const isFolder = path !== "-" && (await Deno.stat(path).catch(() => null))?.isDirectory === true;
@@ -45,7 +45,7 @@ export async function readSource(
 }
 
 async function readFile(
-  { context, flags }: Invocation,
+  { context, flags }: Invocation<never, "format">,
   path: string,
 ): Promise<{ readonly values: Map<string, RawValue>; readonly notes: readonly string[] }> {
   // Detection could take YAML with commas for CSV, and --delete would then delete the right keys.

@@ -95,7 +95,10 @@ Deno.test("an error quotes a field of the file as it is, and never a secret", as
 Deno.test("a share of memory is bytes, or a fraction of the machine within the node's own limit", () => {
   const shareOf = (flag?: string, variable?: string, limitBytes = 3_000) => {
     const invocation = { flags: { get: () => flag }, context: { env: () => variable } };
-    return memoryShareOf(invocation as unknown as Invocation, { limitBytes, machineBytes: 3_000 });
+    return memoryShareOf(invocation as unknown as Invocation<never, string>, {
+      limitBytes,
+      machineBytes: 3_000,
+    });
   };
   assertEquals(shareOf(), 3_000);
   assertEquals(shareOf("700", "1/3"), 700);
