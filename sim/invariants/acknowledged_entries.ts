@@ -1,37 +1,50 @@
-// I15, of followers: what one has acknowledged to the leader of its term it does not refuse it
-// later. An append after such an entry is taken, and a refusal points to no place before it, unless
-// a disk is damaged, and says so: else that leader, which never goes back behind it, would ask for
-// ever. A follower whose disk was set back ends once it knows.
+// I15: A follower stands by what it has acknowledged to the leader of its term. It accepts an
+// append that follows an acknowledged entry. The hint in a rejection never points before the last
+// acknowledged entry.
+//
+// A violation:
+// 1. A follower acknowledges entry 10.
+// 2. It restarts, and rejects the next append with a hint at entry 8.
+// 3. The leader never goes back before entry 10, so it repeats that append for ever.
+//
+// Exceptions:
+// - A rejection may report a damaged disk. The leader then sends the lost entries again.
+// - A disk that was set back to an older copy lacks acknowledged entries through no fault of its
+//   node.
+// - The node may have made a rejection before the acknowledgement. So acknowledgements of the
+//   current step do not count, and a rejection that waited for the disk is not checked.
+// - Each request from an earlier term allows one rejection at the last acknowledged entry. Such a
+//   response only shows where the log ends.
 
 import { invariant } from "@raftkv/core";
 import type { AppendRejected, Envelope, LogIndex, Message, NodeId, Term } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule } from "./rule.ts";
 
-/** Entries that a node has acknowledged. */
+/** The entries that a follower has acknowledged to one leader in one term. */
 interface Acknowledged {
   readonly term: Term;
   readonly leader: NodeId;
-  /** By the end of the step before the present one. */
+  /** The last index that it had acknowledged when its latest step ended. */
   index: LogIndex;
-  /** By now. */
+  /** The last index that it has acknowledged so far. */
   next: LogIndex;
 }
 
-/** Messages of terms that were over when they came. */
+/** Requests that arrived after their term had ended. */
 interface Outdated {
-  /** Term of the node that received them. */
+  /** The term of the receiver when they arrived. */
   readonly term: Term;
-  /** Those that are not answered yet. The answer to one may wait until that term is durable. */
+  /** The number that it has not answered yet. A response may wait until that term is durable. */
   count: number;
 }
 
-/** I15 what was acknowledged is kept. */
+/** Checks that a follower does not reject what it has acknowledged (I15). */
 export class AcknowledgedEntries implements Rule {
   readonly #acknowledged = new Map<NodeId, Acknowledged>();
-  /** Requests of an earlier term that each node has not refused yet, by sender. */
+  /** The outdated requests at each node, by receiver and then by sender. */
   readonly #outdated = new Map<NodeId, Map<NodeId, Outdated>>();
-  /** Messages that left with a batch: they were made before, perhaps in another order. */
+  /** Messages that waited for the disk. The node made them earlier, perhaps in another order. */
   readonly #released = new WeakSet<Envelope>();
 
   onReceived(node: ObservableNode, from: NodeId, message: Message): void {
@@ -96,14 +109,14 @@ export class AcknowledgedEntries implements Rule {
     invariant(
       hint.index >= known.index &&
         (rejectedIndex > known.index ||
-          // The answer to an old message shows only the end of the log.
+          // The response to an outdated request only shows where the log ends.
           rejectedIndex === hint.index && this.#takeOutdated(id, to, term)),
       "I15 match index: what was acknowledged is not refused later",
       () => ({ id, leader: to, term, acknowledged: known.index, rejectedIndex, hint }),
     );
   }
 
-  /** Whether a refusal in this term may be the answer to a message of an earlier one. */
+  /** Uses up one outdated request that could explain a rejection. Returns whether there was one. */
   #takeOutdated(id: NodeId, to: NodeId, term: Term): boolean {
     const known = this.#outdated.get(id)?.get(to);
     if (known?.term !== term || known.count === 0) return false;

@@ -1,6 +1,16 @@
-// I37, of the network: unacknowledged entries are bounded. A leader sends a follower no more of
-// them than the windows allow, in messages and in bytes. No append is larger than allowed, unless
-// it has a single entry, and no message is larger than a frame.
+// I37: The entries in flight to a follower are bounded. A leader sends no further append once the
+// unacknowledged ones fill the window, in messages or in bytes. No append exceeds `appendBytesMax`,
+// and every message fits in a frame.
+//
+// A violation:
+// 1. A follower stops responding.
+// 2. The leader's unacknowledged appends reach `inFlightMessagesMax`.
+// 3. The leader sends the next append all the same.
+//
+// Exceptions:
+// - An append with a single entry may exceed `appendBytesMax`, because an entry cannot be split.
+// - The count starts again after a snapshot request, in a new term, and with an append that is
+//   empty or does not continue the previous one. The leader then takes the earlier appends as lost.
 
 import { invariant, LIMITS } from "@raftkv/core";
 import {
@@ -23,10 +33,10 @@ interface Sent {
   readonly bytes: number;
 }
 
-/** I37 windows are bounded. */
+/** Checks the size of appends and the number in flight (I37). */
 export class AppendWindows implements Rule {
   readonly #windows: FlowControlOptions;
-  /** By sender, then by receiver: what followed on from one another and was not acknowledged. */
+  /** The consecutive appends that are not acknowledged, by sender and then by receiver. */
   readonly #underWay = new Map<NodeId, Map<NodeId, readonly Sent[]>>();
 
   /** Begins with no appends. */
@@ -48,7 +58,7 @@ export class AppendWindows implements Rule {
       () => ({ id, to, bytes, entries: entries.length }),
     );
     const before = this.#underWay.get(id)?.get(to) ?? [];
-    // An append that goes back or is empty is a probe: all before it counts as lost.
+    // An append that goes back or is empty is a probe. The appends before it count as lost.
     const { lastIndex, term: lastTerm } = before.at(-1) ?? {};
     const isNext = entries.length > 0 && lastIndex === previous.index && lastTerm === term;
     const underWay = isNext ? before : [];
@@ -88,7 +98,7 @@ export class AppendWindows implements Rule {
   }
 }
 
-/** Up to where a message says that appends have arrived, whether they were taken or not. */
+/** Returns the index up to which a response shows that appends have arrived, accepted or not. */
 function arrivedBy(message: Message): LogIndex | null {
   if (message.type === "append_accepted") return message.matchIndex;
   return message.type === "append_rejected" ? message.hint.index : null;

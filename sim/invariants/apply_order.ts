@@ -1,4 +1,15 @@
-// I12: every command is applied in the order of the log, once, and none is left out (§5.3).
+// I12: A state machine applies the commands in the order of the log. It applies each once, and
+// skips none (§5.3).
+//
+// A violation:
+// 1. Entries 5, 6 and 7 are committed commands.
+// 2. A node applies entry 5.
+// 3. It applies entry 7 next, or entry 5 again.
+//
+// Exceptions:
+// - Entries that are not commands may be skipped, because they are not meant for the state machine.
+// - After a start or an installed snapshot, the machine continues from the state that it has
+//   loaded.
 
 import { invariant } from "@raftkv/core";
 import type { Entry, LogIndex, NodeId, SnapshotMeta } from "@raftkv/core/raft";
@@ -6,7 +17,7 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { GlobalLog } from "./global_log.ts";
 import type { Rule } from "./rule.ts";
 
-/** I12 order of application. */
+/** Checks the order in which each node applies entries (I12). */
 export class ApplyOrder implements Rule {
   readonly #globalLog: GlobalLog;
   readonly #applied = new Map<NodeId, LogIndex>();
@@ -16,7 +27,7 @@ export class ApplyOrder implements Rule {
     this.#globalLog = globalLog;
   }
 
-  /** The state machine begins with the snapshot that was found. */
+  /** Notes the index of the state that the node has recovered. */
   onStarted(node: ObservableNode): void {
     this.#applied.set(node.id, node.status()?.appliedIndex ?? 0 as LogIndex);
   }

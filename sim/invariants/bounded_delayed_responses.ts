@@ -1,12 +1,18 @@
-// I37, of the outbox: messages that wait for the disk are bounded, however long that hangs. Once a
-// batch is durable, each peer gets one message of a kind: the newest includes those before it.
+// I37: The messages that wait for the disk are bounded, however long the disk hangs. When a batch
+// becomes durable, each peer gets at most one message of each type. The newest one makes the
+// earlier ones redundant.
+//
+// A violation:
+// 1. A follower's disk hangs while the leader keeps sending appends.
+// 2. The follower queues an acknowledgement for each append.
+// 3. The disk finishes, and the follower sends them all.
 
 import { invariant } from "@raftkv/core";
 import type { Envelope } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule } from "./rule.ts";
 
-/** I37 answers that wait are bounded. */
+/** Checks that a batch releases one message of each type for each peer at most (I37). */
 export class BoundedDelayedResponses implements Rule {
   onReleased({ id }: ObservableNode, envelopes: readonly Envelope[]): void {
     const kinds = new Set(envelopes.map(({ message, to }) => `${message.type} to ${to}`));

@@ -1,6 +1,11 @@
-// I16, of new voters: a learner that becomes a voter has caught up. It accepted appends of the
-// leader that promotes it, in its term, and answered within the shortest election timeout. Its disk
-// lacks no more than a thousand entries of that leader's log (thesis §4.2.1).
+// I16: A leader promotes a learner only once it has caught up (thesis §4.2.1). The learner has
+// accepted an append of this leader in this term. It has responded within the shortest election
+// timeout. It has acknowledged all but 1,000 entries of the leader's log at most.
+//
+// A violation:
+// 1. A learner joins with an empty log, 5,000 entries behind.
+// 2. The leader makes it a voter at once.
+// 3. If a quorum now needs that voter, nothing commits until it has caught up.
 
 import { invariant } from "@raftkv/core";
 import type { Message, NodeId } from "@raftkv/core/raft";
@@ -11,11 +16,11 @@ import type { Rule, Step } from "./rule.ts";
 
 const LACKING_MAX = 1_000;
 
-/** I16 new voters have caught up. */
+/** Checks that a new voter has caught up (I16). */
 export class CaughtUpVoters implements Rule {
   readonly #responses: FollowerResponses;
   readonly #timeoutMs: number;
-  /** When each node last took anything in, by its own clock: what time it takes it to be. */
+  /** The time of each node's last input, by its own clock. The node takes that as the present. */
   readonly #nowMs = new Map<NodeId, number>();
 
   /** Begins with nothing seen. `timeoutMs` is the shortest election timeout. */

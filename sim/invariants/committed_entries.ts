@@ -1,4 +1,16 @@
-// I7 and I8: what is committed agrees on all nodes, and never changes (§5.4.3).
+// I7: A node applies only committed entries, and all nodes apply the same entry at an index
+// (§5.4.3).
+//
+// I8: No disk replaces a committed entry that it holds.
+//
+// A violation:
+// 1. Entry 5 of term 2 is committed, and is on a follower's disk.
+// 2. The follower accepts another entry 5, of term 3, and writes it. That breaks I8.
+// 3. It applies the new entry, which breaks I7.
+//
+// Exceptions:
+// - A disk that does not hold the committed entry may write another one at its index. A deposed
+//   leader can still send such entries to a follower that lags.
 
 import { bytesEqual } from "@raftkv/core/bytes";
 import { invariant } from "@raftkv/core";
@@ -7,7 +19,7 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { GlobalLog } from "./global_log.ts";
 import type { Rule } from "./rule.ts";
 
-/** I7 committed prefixes agree, I8 committed for good. */
+/** Checks that committed entries are equal on all nodes, and stay on the disks (I7, I8). */
 export class CommittedEntries implements Rule {
   readonly #globalLog: GlobalLog;
 
@@ -16,9 +28,7 @@ export class CommittedEntries implements Rule {
     this.#globalLog = globalLog;
   }
 
-  /**
-   * A disk without the committed entry may hold another one there for a while; never afterwards.
-   */
+  /** Checks that a batch overwrites no committed entry. */
   onPersisting({ id, disk }: ObservableNode, { entries }: PersistBatch): void {
     const first = entries[0];
     if (first === undefined || first.index > this.#globalLog.committedIndex) return;

@@ -1,6 +1,19 @@
-// I16: the configuration in force is the last in the log, committed or not; a leader begins a
-// change only after the one before is committed and it has committed in its own term; and any
-// quorum of one has a member in common with any quorum of the next (thesis §4.1, §4.3).
+// I16: The membership changes one safe step at a time (thesis §4.1, §4.3).
+//
+// - A node uses the last configuration in its log, committed or not, also after a restart.
+// - A leader begins a change only after the previous one is committed, and after it has committed
+//   an entry of its own term.
+// - Every quorum of a configuration shares a member with every quorum of the next.
+//
+// A violation:
+// 1. The voters are A, B and C.
+// 2. The leader appends a configuration of A to E, without a joint configuration between the two.
+// 3. A and B are a quorum of the old one, and C, D and E of the new one. Each group can elect a
+//    leader.
+//
+// Exceptions:
+// - A node that starts with a damaged last configuration cannot read it, so its choice is not
+//   checked. It does not lead until that entry is repaired.
 
 import { bytesEqual } from "@raftkv/core/bytes";
 import { invariant } from "@raftkv/core";
@@ -10,7 +23,7 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { GlobalLog } from "./global_log.ts";
 import type { Rule, Step } from "./rule.ts";
 
-/** I16 configurations. */
+/** Checks the configuration that each node uses, and each change of it (I16). */
 export class Configurations implements Rule {
   readonly #globalLog: GlobalLog;
 
@@ -19,7 +32,7 @@ export class Configurations implements Rule {
     this.#globalLog = globalLog;
   }
 
-  /** A batch reaches to the end of the log. */
+  /** Checks that the node uses the last configuration of a batch, since a batch ends its log. */
   onWriting({ configuration, id }: ObservableNode, { entries }: PersistBatch): void {
     const last = entries.findLast(({ kind }) => kind === "configuration");
     if (last === undefined || configuration === null) return;
@@ -68,8 +81,7 @@ export class Configurations implements Rule {
   }
 
   /**
-   * The configuration behind the snapshot is in force; if there is none, the snapshot's own is. If
-   * damage took the entry, it cannot be checked.
+   * Checks that a node starts with the last configuration that follows its snapshot, if any does.
    */
   onStarted(node: ObservableNode): void {
     const { id, disk, configurationIndex } = node;
@@ -78,7 +90,7 @@ export class Configurations implements Rule {
       const term = disk.termAt(index);
       const entry = term === null ? undefined : this.#globalLog.written(index, term)?.entry;
       if (entry?.kind !== "configuration") continue;
-      // The node cannot read it; until it can, it does not lead.
+      // The node cannot read a damaged entry.
       if (disk.isLost(index)) return;
       invariant(
         configurationIndex === index,
@@ -90,7 +102,7 @@ export class Configurations implements Rule {
   }
 }
 
-/** Whether there are no two quorums, one of each configuration, without a common member. */
+/** Whether every quorum of one configuration shares a member with every quorum of the other. */
 function doQuorumsMeet(a: Configuration, b: Configuration): boolean {
   const ids = [...new Set([a, b].flatMap((each) => [...each.voters, ...each.votersOutgoing]))];
   for (let chosen = 0; chosen < 1 << ids.length; chosen++) {

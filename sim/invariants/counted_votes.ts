@@ -1,5 +1,10 @@
-// I17: a leader was elected by votes that were given to it, by a quorum of the voters: learners and
-// those who have left do not count (thesis §4.2).
+// I17: A leader has the votes of a quorum of the voters, given to it in its term. The votes of
+// learners and of removed members do not count (thesis §4.2).
+//
+// A violation:
+// 1. A, B and C are voters, and D is a learner.
+// 2. A campaigns, and only D grants its vote.
+// 3. A counts two votes, and becomes leader.
 
 import { invariant } from "@raftkv/core";
 import type { Envelope, NodeId, Term } from "@raftkv/core/raft";
@@ -7,9 +12,9 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import { isQuorum } from "./configurations.ts";
 import type { Rule, Step } from "./rule.ts";
 
-/** I17 only voters count. */
+/** Checks that a quorum of the voters has elected each leader (I17). */
 export class CountedVotes implements Rule {
-  /** Voters of each candidate, by term. */
+  /** The nodes that have granted their vote, by term and then by candidate. */
   readonly #given = new Map<Term, Map<NodeId, Set<NodeId>>>();
 
   onSent({ id }: ObservableNode, { to, message }: Envelope): void {

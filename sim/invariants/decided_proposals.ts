@@ -1,5 +1,18 @@
-// I58: a change of leader fails no write whose node stays up and which has time left. The rule knows
-// the exceptions from what the node was given, not from what it concluded.
+// I58: A change of leader fails no write whose node stays up and whose deadline has not passed. The
+// node reads the outcome from the log, and proposes the write again if the old leader has lost it.
+// The checker works out the exceptions from the node's inputs, and does not trust its conclusions.
+//
+// A violation:
+// 1. A follower forwards a write to the leader, which crashes before it replicates the write.
+// 2. The follower applies an entry of the next term, so the write can no longer commit.
+// 3. It reports the write as lost, or lets it time out, instead of proposing it again.
+//
+// Exceptions:
+// - A node that was told to stop may fail its writes.
+// - The outcome may stay unknown if the node has installed a snapshot since it proposed or
+//   forwarded the write. The snapshot may contain the write.
+// - The outcome of a forwarded write may stay unknown if the node has applied a command without a
+//   proposal id meanwhile. That command may be the write.
 
 import { invariant } from "@raftkv/core";
 import type { Entry, Envelope, NodeId } from "@raftkv/core/raft";
@@ -10,26 +23,32 @@ import type { NodeInput, SimulationObserver } from "../observe/observer.ts";
 interface Write {
   readonly payload: Uint8Array;
   readonly deadlineMs: number;
-  /** The last term in which its node forwarded it or led; 0 before. */
+  /** The last term in which its node forwarded it or was the leader. It is 0 until then. */
   term: number;
   isForwarded: boolean;
-  /** Whether its node has since installed a snapshot, and whether it has applied a command without an id. */
+  /**
+   * Whether its node has since installed a snapshot. `hasMetNoId` says whether it has since applied
+   * a command without a proposal id.
+   */
   isSkipped: boolean;
   hasMetNoId: boolean;
 }
 
-/** One run of a node. */
+/** A node from one start to the next crash. */
 interface NodeRun {
   readonly writes: Map<RequestId, Write>;
   isStopping: boolean;
-  /** The term of the last applied command, now and when the node last looked at its deadlines. */
+  /**
+   * The term of the last applied command. `appliedTermAtTick` is its value when the node last
+   * checked its deadlines.
+   */
   appliedTerm: number;
   appliedTermAtTick: number;
 }
 
 const RULE = "I58 a change of leader fails no write";
 
-/** I58 a change of leader fails no write. */
+/** Checks the reason of each failed write (I58). */
 export class DecidedProposals implements Partial<SimulationObserver> {
   readonly #runs = new Map<NodeId, NodeRun>();
 

@@ -1,12 +1,22 @@
-// I19: no message leaves that promises what the disk does not hold yet (Raft paper, figure 2:
-// "updated on stable storage before responding"), or does not hold any more.
+// I19: A message promises only what its sender's disk holds (figure 2 of the Raft paper: "updated
+// on stable storage before responding"). That covers acknowledged entries, an acknowledged
+// snapshot, and the end of the log in a vote request. A node neither acknowledges nor campaigns
+// with entries that it has lost to damage.
+//
+// A violation:
+// 1. A follower receives entry 7, and acknowledges it before the sync ends.
+// 2. The leader counts that acknowledgement, and commits entry 7.
+// 3. The follower loses power, so the committed entry is no longer on a majority.
+//
+// Exceptions:
+// - A damaged entry does not matter once a snapshot covers it.
 
 import { invariant } from "@raftkv/core";
 import type { Envelope, LogIndex } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule } from "./rule.ts";
 
-/** I19 durable before promised. */
+/** Checks that the sender's disk holds what a message promises (I19). */
 export class DurablePromises implements Rule {
   onSent(node: ObservableNode, { message }: Envelope): void {
     switch (message.type) {
@@ -32,7 +42,7 @@ export class DurablePromises implements Rule {
   }
 }
 
-/** Entries that a snapshot covers need not be there again. */
+/** Checks that no entry between the snapshot and `index` is lost to damage. */
 function demandWhole(node: ObservableNode, index: LogIndex, what: string): void {
   const { disk, id } = node;
   const covered = Math.max(disk.baseIndex, disk.snapshotIndex, node.status()?.snapshotIndex ?? 0);

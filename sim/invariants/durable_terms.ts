@@ -1,5 +1,15 @@
-// I3: terms never go back on a disk, and no message shows a later one than its sender's disk holds
-// (§5.1).
+// I3: The term on a disk never decreases. No message carries a later term than its sender's disk
+// holds (§5.1).
+//
+// A violation:
+// 1. A node enters term 5, and responds in that term before the sync ends.
+// 2. It loses power, and restarts in term 4.
+// 3. It accepts entries from the deposed leader of term 4.
+//
+// Exceptions:
+// - A pre-vote request and a granted pre-vote carry a term that is only proposed. The sender has
+//   not entered it.
+// - Messages between replicas, such as forwarded writes, make no claim about the sender's term.
 
 import { invariant } from "@raftkv/core";
 import {
@@ -13,7 +23,7 @@ import {
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule } from "./rule.ts";
 
-/** I3 durable terms. */
+/** Checks the terms on each disk and in each message (I3). */
 export class DurableTerms implements Rule {
   readonly #kept = new Map<NodeId, Term>();
 
@@ -38,12 +48,12 @@ export class DurableTerms implements Rule {
   }
 }
 
-/** The term that a message claims its sender to be in; null if it claims none. */
+/** Returns the term that a message claims for its sender, or null if it claims none. */
 function shownTerm(message: Message): Term | null {
-  // The term in those messages names the expected leader, which the sender knows.
+  // The term in such a message only identifies the leader that the sender expects.
   if (isReplicaMessage(message)) return null;
   switch (message.type) {
-    // The term of a pre-vote is a question: no node has entered it.
+    // A pre-vote only proposes its term.
     case "pre_vote_request":
       return null;
     case "pre_vote_response":

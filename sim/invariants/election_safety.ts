@@ -1,10 +1,15 @@
-// I1: at most one leader in a term, ever (§5.2).
+// I1: A term has at most one leader, even across crashes (§5.2).
+//
+// A violation:
+// 1. B votes for A in term 3, and A becomes leader.
+// 2. B restarts, forgets that vote, and votes for C in term 3.
+// 3. C becomes leader of term 3 too.
 
 import { invariant } from "@raftkv/core";
 import type { GlobalLog } from "./global_log.ts";
 import type { Rule, Step } from "./rule.ts";
 
-/** I1 election safety. */
+/** Checks that each term has at most one leader (I1). */
 export class ElectionSafety implements Rule {
   readonly #globalLog: GlobalLog;
 

@@ -1,22 +1,38 @@
-// I13 and I26: state machines that have applied the same entries are in the same state, at the same
-// revision; and a revision never goes back.
+// I13: State machines that have applied the same entries have the same hash, and write the same
+// snapshot. An installed snapshot equals the one that was written at its index.
+//
+// I26: They are also at the same revision, and the revision of a running node never decreases.
+//
+// A violation:
+// 1. A command reads the local clock while it is applied.
+// 2. Two nodes apply it at different times, and store different values.
+// 3. Their hashes differ at the next index that is compared.
+//
+// Exceptions:
+// - Nothing is checked once a test has made a state wrong on purpose. Among whole nodes, that holds
+//   from the moment at which `flipped-bit` or `lost-state` begins.
+// - A machine without a hash is compared only by its snapshots and revisions.
+// - Revisions are not checked while a machine has installed a snapshot that its node's status does
+//   not show yet. The revision and the applied index then belong to different states.
 
 import { invariant } from "@raftkv/core";
 import type { Entry, LogIndex, NodeId, SnapshotMeta } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule, Step } from "./rule.ts";
 
-/** A hash covers all that was applied before, so one in so many entries is enough. */
+/**
+ * The distance between two compared indexes. A hash covers all earlier entries, so that is enough.
+ */
 const HASHED_ENTRIES = 8;
 
-/** I13 equal states, I26 revisions. */
+/** Compares the hashes, snapshots and revisions of all state machines (I13, I26). */
 export class EqualStates implements Rule {
   readonly #node: (id: NodeId) => ObservableNode | undefined;
   readonly #isExcused: () => boolean;
   readonly #hashes = new Map<LogIndex, string>();
   readonly #revisions = new Map<LogIndex, number>();
   readonly #digests = new Map<LogIndex, string>();
-  /** Nodes whose machine has a snapshot that they have not taken note of, and where that ends. */
+  /** The last index of each installed snapshot that its node's status does not show yet. */
   readonly #ahead = new Map<NodeId, LogIndex>();
 
   /**

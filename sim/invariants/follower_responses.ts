@@ -1,4 +1,5 @@
-// The answers of followers to each leader in its term: the entries that it may count on.
+// Records how each follower has responded to the leader of its term. It checks nothing itself:
+// `match_index.ts` and `caught_up_voters.ts` read it.
 
 import type { LogIndex, Message, NodeId, Term } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
@@ -7,15 +8,18 @@ import type { Rule } from "./rule.ts";
 
 /** Responses of a follower in a term. */
 export interface Responses {
-  /** When it last answered anything, or a long message advanced, by its leader's clock. */
+  /**
+   * The time of its last response, or of the last progress of a long message, by the leader's
+   * clock.
+   */
   atMs: number;
-  /** Whether it ever took an append. */
+  /** Whether it has accepted an append. */
   hasAccepted: boolean;
-  /** The last entry that it ever said to have on disk, as an entry or in a snapshot. */
+  /** The highest index that it has acknowledged, as an entry or in a snapshot. */
   upTo: LogIndex;
 }
 
-/** A memory that rules share; it demands nothing. */
+/** The responses that each leader has received in its term. */
 export class FollowerResponses implements Rule {
   readonly #terms = new Map<NodeId, { term: Term; readonly by: Map<NodeId, Responses> }>();
 
@@ -56,7 +60,7 @@ export class FollowerResponses implements Rule {
   #responsesOf(node: ObservableNode, from: NodeId, term: Term): Responses | null {
     let known = this.#terms.get(node.id);
     if (known?.term !== term) {
-      // Its messages as a leader may leave only after it has received a later term.
+      // Only a node that leads this term gets a record. Responses may arrive after it has moved on.
       const status = node.status();
       if (status?.term !== term || status.role !== "leader") return null;
       this.#terms.set(node.id, known = { term, by: new Map() });

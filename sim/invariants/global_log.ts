@@ -1,5 +1,5 @@
-// The common memory of the rules: every entry ever written, and the committed ones. No crash erases
-// it.
+// Records every entry that any disk has held, and which entries are committed. The checkers share
+// it, and no crash erases it.
 
 import { decodeConfiguration } from "@raftkv/core/codec";
 import {
@@ -19,14 +19,14 @@ export interface WrittenEntry {
   readonly previousTerm: Term | null;
 }
 
-/** The memory of all rules. */
+/** The written entries, the committed entries and the leaders of a cluster. */
 export class GlobalLog {
   /** Leader of each term. */
   readonly leaders: Map<Term, NodeId> = new Map();
-  /** Entries of an earlier term than that of the leader that committed them. */
+  /** The number of entries that a leader of a later term has committed. */
   inherited = 0;
   readonly #written = new Map<number, WrittenEntry>();
-  /** The term of each committed entry, and of the leader that found out, from the start on. */
+  /** The term of each committed entry, and the term of the leader that committed it. */
   readonly #committed: { readonly term: Term; readonly by: Term }[] = [];
   readonly #configurations: { readonly index: LogIndex; readonly configuration: Configuration }[] =
     [];
@@ -49,7 +49,7 @@ export class GlobalLog {
     return this.#committed[index - this.#firstIndex]?.term;
   }
 
-  /** The term of the leader that found out that an entry is committed, or undefined. */
+  /** Returns the term of the leader that committed an entry, or undefined. */
   committedBy(index: LogIndex): Term | undefined {
     return this.#committed[index - this.#firstIndex]?.by;
   }
@@ -65,17 +65,19 @@ export class GlobalLog {
     return term === undefined ? undefined : this.written(index, term)?.entry;
   }
 
-  /** The last committed configuration up to `index`; null if it is the first of all. */
+  /**
+   * Returns the last committed configuration up to `index`, or null if the initial one still holds.
+   */
   configurationAt(index: LogIndex): Configuration | null {
     return this.#configurations.findLast((each) => each.index <= index)?.configuration ?? null;
   }
 
-  /** An entry is on a disk for the first time. */
+  /** Records an entry that has reached a disk for the first time. */
   write(entry: Entry, previousTerm: Term | null): void {
     this.#written.set(placeOf(entry.index, entry.term), { entry, previousTerm });
   }
 
-  /** The next entry, of `term`, is committed; the leader of term `by` has found out. */
+  /** Records that the leader of term `by` has committed the next entry, which is of `term`. */
   commit(term: Term, by: Term): void {
     this.#committed.push({ term, by });
     const index = this.committedIndex;

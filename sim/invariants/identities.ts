@@ -1,7 +1,19 @@
-// I36: a directory, the configurations and the peers agree on who is who. A directory belongs to
-// one node for ever, and a node to one directory; no configuration names another for it, nor lets
-// anyone vote whose directory it does not name, but for those the cluster began with; and no node
-// takes a link for that of a peer whose directory is another.
+// I36: Directories, configurations and peers agree on the identity of each node. An incarnation
+// identifies a data directory.
+//
+// - A node keeps one incarnation for ever, and no other node has it.
+// - A configuration that names a member's incarnation names the true one.
+// - A node becomes a voter only once the configuration names its incarnation.
+// - A link that comes up with an incarnation has that of the peer whose id it uses.
+//
+// A violation:
+// 1. B acknowledges an entry, and then loses its disk.
+// 2. B starts on an empty directory, under its old id.
+// 3. Its peers accept it as the voter that holds the entry.
+//
+// Exceptions:
+// - The voters of the first configuration need no incarnation in it. It comes from the settings,
+//   which name no directories.
 
 import { invariant } from "@raftkv/core";
 import { decodeConfiguration } from "@raftkv/core/codec";
@@ -10,10 +22,10 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { NodeInput } from "../observe/observer.ts";
 import type { Rule } from "./rule.ts";
 
-/** I36 identities. */
+/** Checks that each node id belongs to one data directory (I36). */
 export class Identities implements Rule {
   readonly #directories = new Map<NodeId, string>();
-  /** Those who vote in the first configuration, once a node has begun with it. */
+  /** The voters of the first configuration. It is null until a node has started. */
   #founders: readonly NodeId[] | null = null;
 
   onStarted({ configuration, id, incarnation }: ObservableNode): void {

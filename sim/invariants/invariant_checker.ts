@@ -1,5 +1,9 @@
-// Watches a simulated cluster from outside, with a memory of its own that no crash erases, and
-// throws as soon as a rule is broken. Each rule is described in its file.
+// Observes a simulated cluster from outside, and throws as soon as an invariant is broken. No crash
+// of a node erases what it has seen.
+//
+// Each checker in this folder opens with its rule, a sequence that would break it, and its
+// exceptions. A bare § cites the Raft paper, and "thesis" is Ongaro's dissertation. `rule.ts`
+// explains the words "step" and "batch".
 
 import {
   DEFAULT_FLOW_CONTROL,
@@ -60,11 +64,11 @@ import { StuckLeaders } from "./stuck_leaders.ts";
 import { UncommittedTails } from "./uncommitted_tails.ts";
 import { UpToDateVotes } from "./up_to_date_votes.ts";
 
-/** Counts of events: a run that never saw some of them has tested less than it seems. */
+/** Counts of events. A run in which one of them stays 0 has tested less than it seems. */
 export interface Sightings {
-  /** Leaderships, each a node in a term. */
+  /** The terms that have had a leader. */
   readonly leaderships: number;
-  /** Moments at which a second node became leader while another still believed to lead. */
+  /** Elections that were won while another node still acted as leader. */
   readonly rivals: number;
   /** Batches that replaced entries already on a disk. */
   readonly truncations: number;
@@ -76,7 +80,7 @@ export interface Sightings {
   readonly messages: ReadonlyMap<Message["type"], number>;
 }
 
-/** All rules that hold at every moment. */
+/** Passes each event of a cluster to the checkers of all invariants. */
 export class InvariantChecker implements NodeObserver {
   readonly #nodes: () => readonly ObservableNode[];
   readonly #globalLog: GlobalLog;
@@ -243,7 +247,7 @@ export class InvariantChecker implements NodeObserver {
   }
 
   onApplied(id: NodeId, entry: Entry): void {
-    // Applying comes before the end of the step that committed it.
+    // A node applies an entry before the step that committed it ends, so record that commit first.
     const node = this.#node(id);
     if (node !== undefined && entry.index > this.#globalLog.committedIndex) this.#onSeen(node);
     for (const rule of this.#hooks.onApplied) rule.onApplied!(id, entry);
@@ -253,7 +257,7 @@ export class InvariantChecker implements NodeObserver {
     for (const rule of this.#hooks.onCarriedOut) rule.onCarriedOut!(id, entry, result);
   }
 
-  /** Forgets the memory of a node, which may go back. */
+  /** Forgets the last status of a node, since a restart may lower its indexes. */
   onCrashed(id: NodeId): void {
     this.#last.delete(id);
     for (const rule of this.#hooks.onCrashed) rule.onCrashed!(id);
@@ -283,7 +287,7 @@ export class InvariantChecker implements NodeObserver {
   }
 }
 
-/** The rules that look at each kind of moment. */
+/** The rules that implement each hook. */
 type Hooks = { readonly [Moment in keyof Rule]-?: readonly Rule[] };
 
 function hooksOf(rules: readonly Rule[]): Hooks {

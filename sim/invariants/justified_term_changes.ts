@@ -1,8 +1,15 @@
-// I40, the terms' half: a node's term rises only with cause. It received a later one, from anyone
-// but a candidate against a leader that it believes in, or was given a snapshot of one; or it
-// campaigns, with the pre-votes of a quorum for just that term, or because its leader asked it to
-// (§5.1; thesis §3.10, §9.6). So who was cut off, lags behind or was removed comes back in the term
-// in which it left.
+// I40: A node's term rises only for one of these causes (§5.1; thesis §3.10, §9.6):
+//
+// - It receives a message or a snapshot of that term or a later one. A pre-vote request or a
+//   granted pre-vote is no cause. Neither is a vote request while the node must trust its leader
+//   (`leader_contact.ts`), unless the request belongs to a leadership transfer.
+// - It campaigns with the pre-votes of a quorum for exactly that term.
+// - It campaigns because its leader has asked it to.
+//
+// A violation:
+// 1. A follower is cut off, and its election timer expires.
+// 2. It raises its term, although no node has granted it a pre-vote.
+// 3. It reconnects, and its term deposes a healthy leader.
 
 import { invariant } from "@raftkv/core";
 import {
@@ -18,17 +25,17 @@ import { isQuorum } from "./configurations.ts";
 import type { LeaderContact } from "./leader_contact.ts";
 import type { Rule, Step } from "./rule.ts";
 
-/** Messages that a running node has received. */
+/** The causes for a later term that a node has received since its start. */
 interface ReceivedTerm {
-  /** The latest term that it must follow. */
+  /** The latest term that it may enter without a campaign. */
   term: Term;
-  /** The latest term that it was asked to campaign in. */
+  /** The latest term in which a leader has asked it to campaign. */
   called: Term;
-  /** Nodes that would vote for it, by term. */
+  /** The nodes that have granted it a pre-vote, by term. */
   readonly encouragedBy: Map<Term, Set<NodeId>>;
 }
 
-/** I40 terms rise with cause. */
+/** Checks that each rise of a term has a cause (I40). */
 export class JustifiedTermChanges implements Rule {
   readonly #contact: LeaderContact;
   readonly #received = new Map<NodeId, ReceivedTerm>();
@@ -62,7 +69,7 @@ export class JustifiedTermChanges implements Rule {
     } else if (this.#mustFollow(node, message)) received.term = later(received.term, term);
   }
 
-  /** Whether the message draws the node into its term. */
+  /** Whether the message allows the node to enter its term. */
   #mustFollow(node: ObservableNode, message: RaftMessage): boolean {
     if (message.type === "pre_vote_request") return false;
     if (message.type !== "vote_request" || message.transfer) return true;

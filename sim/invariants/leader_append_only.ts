@@ -1,9 +1,16 @@
-// I4: a leader never deletes or overwrites entries of its own log, it only appends (§5.3).
+// I4: A leader only appends to its log (§5.3). This file checks that the log never gets shorter
+// while the node leads one term. I5 catches a second entry that it writes at the same index in that
+// term.
+//
+// A violation:
+// 1. The log of the leader of term 3 ends at entry 9.
+// 2. A delayed append of term 2 arrives, and the leader truncates its log to entry 7.
+// 3. It still leads term 3.
 
 import { invariant } from "@raftkv/core";
 import type { Rule, Step } from "./rule.ts";
 
-/** I4 leader append-only. */
+/** Checks that a leader's log never gets shorter (I4). */
 export class LeaderAppendOnly implements Rule {
   onStepped({ now, before }: Step): void {
     if (before === null || now.status.role !== "leader" || before.status.role !== "leader") return;

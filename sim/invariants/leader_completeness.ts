@@ -1,10 +1,20 @@
-// I6: a new leader holds every entry that was committed in earlier terms (§5.4).
+// I6: A new leader holds every entry that was committed in an earlier term (§5.4).
+//
+// A violation:
+// 1. A and B commit entry 5 in term 2, while C lags.
+// 2. B votes for C in term 3, although the log of C is shorter.
+// 3. C leads without entry 5.
+//
+// Exceptions:
+// - Delayed votes can elect a leader in a term that is already over. That leader need not hold what
+//   later leaders have committed.
+// - Compacted entries are not compared. I18 checks the snapshot that covers them.
 
 import { invariant } from "@raftkv/core";
 import type { GlobalLog } from "./global_log.ts";
 import type { Rule, Step } from "./rule.ts";
 
-/** I6 leader completeness. */
+/** Checks that each new leader holds the committed entries (I6). */
 export class LeaderCompleteness implements Rule {
   readonly #globalLog: GlobalLog;
 
@@ -15,11 +25,10 @@ export class LeaderCompleteness implements Rule {
 
   onElected({ node: { id, disk }, now }: Step): void {
     for (let index = this.#globalLog.committedIndex; index > 0; index--) {
-      // What a snapshot covers was committed when that was made.
+      // A snapshot covers only committed entries.
       if (disk.isCompacted(index)) return;
       const term = this.#globalLog.committedTerm(index);
-      // Late votes may elect a leader in a term that is over: it need not have entries of later
-      // terms.
+      // Delayed votes can elect a leader in a term that is already over.
       if ((this.#globalLog.committedBy(index) ?? 0) >= now.status.term) continue;
       invariant(
         disk.termAt(index) === term,

@@ -1,8 +1,12 @@
-// Records when each node last heard the leader of its term, for I40. A node believes in that leader
-// until the shortest election timeout has passed on its own clock, its term is over, the link to
-// the leader breaks, or the node restarts (thesis §4.2.3). It may stop believing as soon as it
-// may suspect the leader. With lease reads it grants no vote for the whole timeout, whatever happens
-// meanwhile.
+// Records when each node last heard from the leader of its term (thesis §4.2.3). It checks nothing
+// itself: the checkers of I40, I46 and I48 read it. All times are by the node's own clock.
+//
+// - A node must trust its leader until it may suspect it. That is after `suspicionMsMin` of
+//   silence, or after the shortest election timeout if that is shorter or lease reads are on.
+// - A node may trust its leader for the whole of the shortest election timeout.
+// - Both end early when the term ends, the link to the leader breaks, or the node restarts.
+// - With lease reads, a node may also withhold its vote for that timeout after each heartbeat and
+//   after its start, whatever happens meanwhile.
 
 import type { Message, NodeId, RaftTiming, Term } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
@@ -13,17 +17,17 @@ import type { Rule } from "./rule.ts";
 interface Contact {
   readonly leader: NodeId;
   readonly term: Term;
-  /** By the node's own clock. */
+  /** The time of the contact, by the node's own clock. */
   readonly atMs: number;
 }
 
-/** A memory that rules share; it demands nothing. */
+/** The last contact of each node with its leader. */
 export class LeaderContact implements Rule {
   readonly #timeoutMs: number;
   readonly #suspicionMs: number;
   readonly #hasLeases: boolean;
   readonly #contacts = new Map<NodeId, Contact>();
-  /** Until when each node withholds its vote, by its own clock. */
+  /** The time until which each node may withhold its vote, by its own clock. */
   readonly #withheldUntilMs = new Map<NodeId, number>();
 
   /** Begins without contacts. */
@@ -33,12 +37,12 @@ export class LeaderContact implements Rule {
     this.#suspicionMs = Math.min(electionTimeoutMsMin, this.#hasLeases ? Infinity : suspicionMsMin);
   }
 
-  /** Returns the leader of a node's present term in which it must believe; null if there is none. */
+  /** Returns the leader that a node must still trust, or null if there is none. */
   leaderOf(node: ObservableNode): NodeId | null {
     return this.#heardWithin(node, this.#suspicionMs);
   }
 
-  /** Whether a node leads, may believe in a leader or may have promised its vote away. */
+  /** Whether a node leads, may still trust a leader, or may withhold its vote for a lease. */
   isLoyal(node: ObservableNode): boolean {
     return node.status()?.role === "leader" || this.#heardWithin(node, this.#timeoutMs) !== null ||
       this.#mayWithholdVote(node);
@@ -78,7 +82,7 @@ export class LeaderContact implements Rule {
     this.#contacts.delete(id);
   }
 
-  /** Whether a node may have promised to grant no vote now, in this run or in the one before. */
+  /** Whether a node may have promised to grant no vote now, perhaps before its restart. */
   #mayWithholdVote({ clock, id }: ObservableNode): boolean {
     return clock.monotonicMs < (this.#withheldUntilMs.get(id) ?? -Infinity);
   }

@@ -1,6 +1,15 @@
-// I40, of voters: a node that believes in a leader helps no other to replace it, neither by a
-// pre-vote nor by a vote in a later term, unless that leader hands over (thesis §4.2.3, §9.6). So a
-// leader with a quorum has no successor that it did not choose.
+// I40: A node that must still trust its leader grants no pre-vote and no vote for a later term
+// (thesis §4.2.3, §9.6). So no candidate can replace a leader that a quorum hears.
+// `leader_contact.ts` says how long the trust lasts.
+//
+// A violation:
+// 1. A leads, and B has just received its heartbeat.
+// 2. C cannot hear A, and asks B for its vote in the next term.
+// 3. B grants it, and C deposes a healthy leader.
+//
+// Exceptions:
+// - A vote request that belongs to a leadership transfer may be granted, because the leader has
+//   chosen that candidate.
 
 import { invariant } from "@raftkv/core";
 import type { Envelope, Message, NodeId, Term } from "@raftkv/core/raft";
@@ -8,12 +17,12 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { LeaderContact } from "./leader_contact.ts";
 import type { Rule } from "./rule.ts";
 
-/** I40 no leader is deposed without cause. */
+/** Checks that a node which hears its leader supports no other candidate (I40). */
 export class LeaderStickiness implements Rule {
   readonly #contact: LeaderContact;
-  /** The terms in which each node was free to vote when it was asked, since it started. */
+  /** The vote requests that each node was free to grant, since its start. */
   readonly #mayVote = new Map<NodeId, Set<string>>();
-  /** The last question for a pre-vote that each node was free to answer as it likes. */
+  /** The latest pre-vote requests that each node was free to grant. They arrived at one time. */
   readonly #mayPreVote = new Map<NodeId, { readonly asked: string; readonly atMs: number }[]>();
 
   /** Begins without requests. */
@@ -54,7 +63,7 @@ export class LeaderStickiness implements Rule {
       );
     }
     if (message.type === "pre_vote_response" && message.granted) {
-      // It promises nothing, so it leaves in the moment in which it was asked for.
+      // A pre-vote does not wait for the disk, so it leaves at the time of its request.
       const asked = nameOf(to, message.term);
       const isFree = this.#mayPreVote.get(node.id)?.some((each) => {
         return each.asked === asked && each.atMs === node.clock.monotonicMs;

@@ -1,6 +1,16 @@
-// I5: entries with equal index and term are equal, and so are all before them, on every disk that
-// ever held them (§5.3). Each is compared with the first of its kind, and so is its predecessor:
-// by induction, the logs are equal up to there.
+// I5: Two entries with the same index and term are equal, and so are all entries before them
+// (§5.3). This holds across all disks and all time. The checker compares each written entry, and
+// the term before it, with the first copy that any disk held. By induction, the logs are equal up
+// to there.
+//
+// A violation:
+// 1. A follower holds entry 4 of term 1, where the leader holds entry 4 of term 2.
+// 2. The follower accepts entry 5 without comparing the previous term.
+// 3. Both logs hold the same entry 5, after different entries.
+//
+// Exceptions:
+// - The term before an entry is not compared if one of the two disks has compacted it.
+// - A copy may lack the proposal id, which a disk or a link can drop.
 
 import { bytesEqual } from "@raftkv/core/bytes";
 import { invariant } from "@raftkv/core";
@@ -9,7 +19,7 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { GlobalLog } from "./global_log.ts";
 import type { Rule } from "./rule.ts";
 
-/** I5 log matching. */
+/** Compares each written entry with the first copy of it (I5). */
 export class LogMatching implements Rule {
   readonly #globalLog: GlobalLog;
 
@@ -43,7 +53,7 @@ export class LogMatching implements Rule {
 
 function isSameEntry(a: Entry, b: Entry): boolean {
   if (a.kind !== b.kind || a.timeMs !== b.timeMs) return false;
-  // A copy may have lost its id on a disk or a link.
+  // If only one copy has a proposal id, the ids count as equal.
   const x = a.proposal ?? b.proposal;
   const y = b.proposal ?? x;
   return x?.sender === y?.sender && x?.requestId === y?.requestId &&

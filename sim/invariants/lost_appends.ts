@@ -1,7 +1,17 @@
-// I50: a lost append is sent again. A follower that answers heartbeats, but has said nothing to
-// what it was sent for longer than the shortest election timeout, is sent an append in the step
-// that takes its answer in: that, or what it said, is lost. Who may need a snapshot is no part of
-// this.
+// I50: A leader sends a lost append again. An append counts as lost if it is unacknowledged, and
+// the leader has neither sent an append to that follower nor got a response to one for longer than
+// the shortest election timeout. The leader must then send an append in the step in which the
+// follower's next heartbeat response arrives.
+//
+// A violation:
+// 1. The network drops the leader's last append to a follower.
+// 2. The follower keeps responding to heartbeats, and no client writes.
+// 3. The leader sends no further append, so the follower stays behind.
+//
+// Exceptions:
+// - A follower that has acknowledged nothing after the leader's snapshot may need that snapshot
+//   instead. It is not checked, and neither is a node that is no longer a member.
+// - The wait starts again when the link goes up or down, or a long message makes progress.
 
 import { invariant } from "@raftkv/core";
 import type { Envelope, LogIndex, Message, NodeId, NodeStatus, Term } from "@raftkv/core/raft";
@@ -12,17 +22,17 @@ import type { Rule } from "./rule.ts";
 /** Appends to a follower in a term. */
 interface Sent {
   readonly term: Term;
-  /** The last entry. */
+  /** The highest index that the leader has sent. */
   end: LogIndex;
   acknowledged: LogIndex;
-  /** Since when nothing was sent or answered, by the leader's clock. */
+  /** The start of the wait for a response, by the leader's clock. */
   quietSinceMs: number;
-  /** Whether an append is due in this step, and whether it was in the one before. */
+  /** Whether an append is due in this step. `wasOwed` says the same of the previous step. */
   isOwed: boolean;
   wasOwed: boolean;
 }
 
-/** I50 lost appends are sent again. */
+/** Checks that a leader sends lost appends again (I50). */
 export class LostAppends implements Rule {
   readonly #timeoutMs: number;
   readonly #sent = new Map<NodeId, Map<NodeId, Sent>>();
@@ -72,7 +82,7 @@ export class LostAppends implements Rule {
     }
   }
 
-  /** Whether a follower is fed from the log, certainly: it has all that a snapshot could hold. */
+  /** Whether a follower is a member that certainly needs no snapshot. */
   #isFed(node: ObservableNode, follower: NodeId, { acknowledged }: Sent): boolean {
     const snapshotIndex = node.status()?.snapshotIndex ?? Infinity;
     const members = node.configuration?.members ?? [];

@@ -1,5 +1,17 @@
-// I15: what a leader counts of a follower is on that follower's disk, is the leader's own entry,
-// and was acknowledged to it in its term.
+// I15: A leader's match index for a follower is true. The follower acknowledges only an entry that
+// equals the leader's, and that no later leader has replaced. The leader counts only what was
+// acknowledged to it in its current term. The checker sees that in heartbeats, whose commit index
+// must not exceed what their receiver has acknowledged.
+//
+// A violation:
+// 1. A follower acknowledges entry 9 to A in term 2.
+// 2. Another leader replaces that entry on A, and A wins term 4 with its old match index.
+// 3. A sends the follower commit index 9, and the follower applies the stale entry.
+//
+// Exceptions:
+// - The two entries are not compared once the leader's disk holds another term. A later leader may
+//   have replaced its entries.
+// - An entry that a disk has compacted, or does not hold yet, is not compared.
 
 import { invariant } from "@raftkv/core";
 import type { AppendAccepted, Envelope, NodeId } from "@raftkv/core/raft";
@@ -8,7 +20,7 @@ import type { GlobalLog } from "./global_log.ts";
 import type { FollowerResponses } from "./follower_responses.ts";
 import type { Rule } from "./rule.ts";
 
-/** I15 match index. */
+/** Checks acknowledgements, and the commit index in heartbeats (I15). */
 export class MatchIndex implements Rule {
   readonly #globalLog: GlobalLog;
   readonly #responses: FollowerResponses;

@@ -1,5 +1,11 @@
-// I57: a node that would serve stale reads has the state that it recorded before its start. Without a
-// record it has all that was committed by then.
+// I57: After a restart, a node serves stale reads only once it has applied the entry that its disk
+// records as last applied. Without such a record, it must first apply all that was committed when
+// it started. It never records an earlier entry than that.
+//
+// A violation:
+// 1. A node applies entry 100, records that, and stops.
+// 2. It restarts from a snapshot at entry 60.
+// 3. It serves a stale read before it has applied entries 61 to 100 again.
 
 import { invariant } from "@raftkv/core";
 import type { NodeId, NodeStatus } from "@raftkv/core/raft";
@@ -7,10 +13,10 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { GlobalLog } from "./global_log.ts";
 import type { Rule } from "./rule.ts";
 
-/** I57 no going back. */
+/** Checks that a restarted node serves no older state than it had (I57). */
 export class NoGoingBack implements Rule {
   readonly #globalLog: GlobalLog;
-  /** The entry that each node must have applied. */
+  /** The index that each node must have applied before it serves. */
   readonly #owed = new Map<NodeId, number>();
 
   /** Begins with nothing seen. */

@@ -1,6 +1,17 @@
-// I40, of leaders: a leader steps down inside its term only with cause. It has not heard from a
-// quorum of the voters for the longest election timeout, its disk has not ended a batch for the
-// shortest, or it has no vote any more (thesis §4.2.2, §6.2).
+// I40: A leader steps down within its term only for one of these causes (thesis §4.2.2, §6.2):
+//
+// - It has not heard from a quorum of the voters for the longest election timeout.
+// - Its disk has spent the shortest election timeout on one batch.
+// - It is no longer a voter.
+//
+// A violation:
+// 1. A leads B and C, and its disk is sound.
+// 2. C crashes, while B responds to every heartbeat.
+// 3. A steps down, although A and B are a quorum.
+//
+// Exceptions:
+// - A peer whose last response arrived at the very time of the step does not count as heard. The
+//   leader may have decided before it read that response.
 
 import { invariant } from "@raftkv/core";
 import type { Message, NodeId, PersistBatch, RaftTiming } from "@raftkv/core/raft";
@@ -9,17 +20,17 @@ import type { NodeInput } from "../observe/observer.ts";
 import { isQuorum } from "./configurations.ts";
 import type { Rule, Step } from "./rule.ts";
 
-/** A batch as its node knows of it. */
+/** The time that a batch has taken, by its node's clock. */
 interface Writing {
   readonly sinceMs: number;
-  /** When the node was told that it has ended; Infinity until then. */
+  /** The time at which the node learned that the batch is durable, or Infinity until then. */
   endMs: number;
 }
 
-/** I40 leaders are kept. */
+/** Checks that a leader steps down only with a cause (I40). */
 export class NoNeedlessStepDown implements Rule {
   readonly #timing: RaftTiming;
-  /** Time of each node's last message from each other in its present term, by its own clock. */
+  /** The time of the last response of each peer in the current term, by receiver and its clock. */
   readonly #heardMs = new Map<NodeId, Map<NodeId, number>>();
   readonly #writing = new Map<NodeId, Writing>();
 
@@ -71,7 +82,7 @@ export class NoNeedlessStepDown implements Rule {
   }
 
   /**
-   * Returns the peers that the node has heard lately. It may have judged before the newest message.
+   * Returns the peers that have responded within the longest election timeout, but not just now.
    */
   #heardLately({ clock, id }: ObservableNode): NodeId[] {
     const { monotonicMs } = clock;

@@ -1,14 +1,24 @@
-// I2: one vote for each node and term, durable before it is given, also across crashes (§5.2).
+// I2: A node votes for one candidate in a term, even across crashes. The vote is durable before the
+// node sends it (§5.2). A node that campaigns or leads has voted for itself.
+//
+// A violation:
+// 1. B grants A its vote in term 3, before the sync ends.
+// 2. B loses power, and restarts without the vote.
+// 3. B grants C its vote in term 3.
+//
+// Exceptions:
+// - A disk that already holds a later term need not hold the vote. Its node can never vote in the
+//   earlier term again.
 
 import { invariant } from "@raftkv/core";
 import type { Envelope, HardState, NodeId, PersistBatch, Term } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule, Step } from "./rule.ts";
 
-/** I2 one durable vote. */
+/** Checks that each node casts one durable vote in a term (I2). */
 export class OneVote implements Rule {
   readonly #kept = new Map<NodeId, HardState>();
-  /** Candidate that each node said it votes for, by node and term. */
+  /** The candidate that each node has voted for, by voter and term. */
   readonly #given = new Map<string, NodeId>();
 
   onPersisted({ id }: ObservableNode, { hardState: next }: PersistBatch): void {

@@ -1,6 +1,17 @@
-// I17, of candidates: only who has a vote asks for others', in the configuration that it knows to
-// be committed or in one that stands after it in its log. One that the newest leaves out may be the
-// only one that holds it, and must then lead until it is committed (thesis §4.2.2).
+// I17: Only a voter campaigns or asks for pre-votes. The node must have a vote in the last
+// configuration that it knows to be committed, or in a later one in its log.
+//
+// A violation:
+// 1. D joins as a learner.
+// 2. The leader crashes, and the election timer of D expires.
+// 3. D asks for pre-votes.
+//
+// Exceptions:
+// - A voter may campaign although its newest configuration removes it, as long as it does not know
+//   that one to be committed. It may be the only node that holds the entry, and must then lead
+//   until the entry is committed (thesis §4.2.2).
+// - Every uncommitted configuration that the node has held or received since its start counts. The
+//   checker does not track which of them the node has truncated.
 
 import { invariant } from "@raftkv/core";
 import { decodeConfiguration } from "@raftkv/core/codec";
@@ -18,7 +29,7 @@ import type { GlobalLog } from "./global_log.ts";
 import { hasVote } from "./configurations.ts";
 import type { Rule, Step } from "./rule.ts";
 
-/** A configuration and where it stands. */
+/** A configuration and its index in the log. */
 interface Placed {
   readonly index: number;
   readonly configuration: Configuration;
@@ -26,17 +37,17 @@ interface Placed {
 
 /** State of a running node at the end of its last two steps. */
 interface Known {
-  /** Commit index before the last step: a campaigning node knew at least that. */
+  /** The commit index before the last step. The node knew at least that when it campaigned. */
   committed: LogIndex;
   last: NodeStatus;
 }
 
-/** I17 only voters count, nor do others campaign. */
+/** Checks that only voters campaign (I17). */
 export class OnlyVotersCampaign implements Rule {
   readonly #globalLog: GlobalLog;
-  /** Configuration that the cluster began with. */
+  /** The configuration that the cluster began with. */
   #first: Configuration | null = null;
-  /** Configurations that may be in each running node's log, though they may have been cut since. */
+  /** The configurations that each running node has held or received, including truncated ones. */
   readonly #held = new Map<NodeId, Placed[]>();
   readonly #known = new Map<NodeId, Known>();
 
@@ -79,7 +90,7 @@ export class OnlyVotersCampaign implements Rule {
   }
 
   onSent(node: ObservableNode, { message }: Envelope): void {
-    // It leaves at the end of the step in which the node began to ask.
+    // The request leaves at the end of the step in which the node began to campaign.
     if (message.type === "pre_vote_request") this.#demandVote(node);
   }
 

@@ -1,5 +1,10 @@
-// I44: impostors change nothing. Every message that a node accepts from a link was sent to it, by
-// the very peer under whose name it arrives, in this cluster, and is as it was sent.
+// I44: A node accepts messages only from its true peers. Each message that a link delivers was sent
+// to this node, in this cluster, by the peer whose id it arrives under. It arrives unchanged.
+//
+// A violation:
+// 1. A node of another cluster connects under the id of member B.
+// 2. The handshake lets it in.
+// 3. A member receives its append as a message from B.
 
 import { invariant } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";
@@ -12,9 +17,9 @@ interface Posted {
   readonly to: NodeId[];
 }
 
-/** I44 no impostor is heard. */
+/** Checks the sender and the receiver of each delivered message (I44). */
 export class PeerAuthentication implements Rule {
-  /** By the bytes themselves, wherever they turn up: equal ones that another made are others. */
+  /** The sent messages, by the identity of their arrays. An impostor's equal bytes do not match. */
   readonly #posted = new WeakMap<Uint8Array, Posted>();
 
   onPosted({ id }: ObservableNode, to: NodeId, bytes: Uint8Array): void {

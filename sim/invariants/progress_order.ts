@@ -1,11 +1,25 @@
-// I11 and I12, by a node's own numbers: no index decreases while it runs, and purged ≤ snapshot ≤
-// applied ≤ committed ≤ last.
+// I11: The commit index of a running node never decreases. After a restart, it does not exceed the
+// durable log.
+//
+// I12: The applied index of a running node never decreases, and its indexes keep this order: purged
+// ≤ snapshot ≤ applied ≤ committed ≤ last.
+//
+// A violation:
+// 1. A follower has committed entry 9.
+// 2. A delayed heartbeat arrives with commit index 7.
+// 3. The follower lowers its commit index to 7, which breaks I11.
+//
+// Exceptions:
+// - The purged entries may be covered by a snapshot that only the disk knows of. A received
+//   snapshot is durable a moment before a busy node learns that.
+// - Damage may destroy the snapshot that covered the purged entries. The node then waits for
+//   another.
 
 import { invariant } from "@raftkv/core";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule, Step } from "./rule.ts";
 
-/** I11 commit monotony, I12 order of progress. */
+/** Checks the order of each node's own indexes (I11, I12). */
 export class ProgressOrder implements Rule {
   onStepped({ node, now: { status }, before }: Step): void {
     const detail = () => ({ before: before?.status ?? null, status });
@@ -26,19 +40,18 @@ export class ProgressOrder implements Rule {
       detail,
     );
     const { disk } = node;
-    // A received snapshot is on the disk a moment before a busy node knows it.
+    // The snapshot in the node's status, or the one on its disk, must reach the log.
     const isCovered = !disk.isCompacted(status.snapshotIndex) ||
       !disk.isCompacted(disk.snapshotIndex);
     invariant(
-      // Damage may take the snapshot; the node then has neither state nor a say before it gets
-      // another.
+      // A node whose snapshot is lost to damage has no state until it gets another.
       disk.isStateLost || isCovered,
       "I12 order of progress: only what a snapshot covers is purged",
       detail,
     );
   }
 
-  /** Entries that are committed after a restart are on the disk. */
+  /** Checks that a node which starts calls only durable entries committed. */
   onStarted(node: ObservableNode): void {
     const status = node.status();
     if (status === null) return;

@@ -1,7 +1,20 @@
-// I48, the converse of I14 and I40: a vote, or a pre-vote, in a later term is refused only with
-// cause, so that a candidate that can win an election does. The candidate's log is behind the
-// voter's (§5.4.1), or the voter leads, believes in a leader or may have promised to grant no vote
-// (thesis §4.2.3, §6.4.1). In a term that the voter is in already it may have voted for another.
+// I48: A node refuses a vote or a pre-vote only with a cause, so that a candidate that can win does
+// win. This is the converse of I14 and I40. These are the causes:
+//
+// - The candidate's log is behind the voter's (§5.4.1).
+// - The voter leads, may still trust its leader, or may withhold its vote for a lease (thesis
+//   §4.2.3, §6.4.1). That is no cause during a leadership transfer.
+// - The request's term is not later than the voter's, so the voter may have voted already.
+//
+// A violation:
+// 1. The leader crashes, and an election timeout passes.
+// 2. B asks C for its vote in the next term. Their logs are equal.
+// 3. C refuses, and the cluster stays without a leader.
+//
+// Exceptions:
+// - Any refusal is accepted while the voter's disk does not show the end of its log, as during a
+//   write. The checker cannot compare the logs then.
+// - A node that is a quorum alone may refuse. It can elect itself before it reads the request.
 
 import { invariant } from "@raftkv/core";
 import type {
@@ -21,12 +34,12 @@ import type { LeaderContact } from "./leader_contact.ts";
 import type { Rule } from "./rule.ts";
 import { isAtLeast } from "./up_to_date_votes.ts";
 
-/** I48 votes are refused with cause. */
+/** Checks that each refused vote or pre-vote has a cause (I48). */
 export class RefusedVotes implements Rule {
   readonly #contact: LeaderContact;
-  /** Nodes whose disk has not ended a batch, as far as they know. */
+  /** The nodes that are waiting for their disk to finish a batch. */
   readonly #writing = new Set<NodeId>();
-  /** Number of justified refusals of each voter, by candidate, kind and the term that they show. */
+  /** The number of refusals that each voter may still send, by candidate, kind and term. */
   readonly #caused = new Map<NodeId, Map<string, number>>();
 
   /** Begins without requests. */
@@ -71,7 +84,7 @@ export class RefusedVotes implements Rule {
     this.#note(id, name, -1);
   }
 
-  /** Whether no cause for a refusal can be seen; where the voter's log cannot, there may be one. */
+  /** Whether the voter certainly has no cause to refuse a request. */
   #mustGrant(node: ObservableNode, request: PreVoteRequest | VoteRequest): boolean {
     if (request.term <= node.status()!.term || isAlone(node)) return false;
     const last = this.#lastOf(node);

@@ -1,12 +1,22 @@
-// I17, of leaders that leave: one that has no vote any more leads until that is committed, and no
-// step longer (thesis §4.2.2).
+// I17: A leader that is no longer a voter steps down in the step in which it learns that this
+// change is committed (thesis §4.2.2).
+//
+// A violation:
+// 1. Leader A appends a configuration without itself.
+// 2. The remaining voters acknowledge it, and A commits it.
+// 3. A still leads at the end of that step.
+//
+// Exceptions:
+// - A leader may stay during a joint configuration, since the change is not complete.
+// - A leader may stay until it has committed an entry of its own term. Before that, it cannot know
+//   that its removal is committed.
 
 import { invariant } from "@raftkv/core";
 import type { GlobalLog } from "./global_log.ts";
 import { hasVote } from "./configurations.ts";
 import type { Rule, Step } from "./rule.ts";
 
-/** I17 only voters count, nor do others lead. */
+/** Checks that a removed leader steps down (I17). */
 export class RemovedLeaders implements Rule {
   readonly #globalLog: GlobalLog;
 
@@ -19,7 +29,7 @@ export class RemovedLeaders implements Rule {
     const { commitIndex, id, role, term } = status;
     if (role !== "leader" || hasVote(configuration, id)) return;
     if (configuration.votersOutgoing.length > 0) return;
-    // Before it has committed in its own term it cannot know that its removal is.
+    // Only a commit in its own term shows a leader that its removal is committed.
     const isKnown = configurationIndex <= commitIndex &&
       this.#globalLog.committedTerm(commitIndex) === term;
     invariant(

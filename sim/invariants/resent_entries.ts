@@ -1,8 +1,25 @@
-// I47: a late answer moves nothing. A leader sends a follower again what it has sent, or asks again
-// where their logs agree, only in a step in which it had cause: the follower took or refused
-// something beyond what it had acknowledged, or answered a heartbeat; the link came or went; a
-// snapshot that was being sent is installed, or gone. And never what was acknowledged, unless to a
-// damaged disk (§5.3).
+// I47: A late or repeated response does not make a leader send entries again (§5.3). The leader
+// never resends what the follower has acknowledged. It resends other entries, or probes with an
+// empty append, only in a step with one of these causes:
+//
+// - The follower accepts an append, or responds to a heartbeat.
+// - The follower rejects the latest append. Unless the leader is probing, the rejection of any
+//   append beyond the acknowledged entries counts too.
+// - The link to the follower goes up or down.
+// - A snapshot transfer ends, because the follower has installed it or the leader cannot read it.
+//   While the transfer lasts, only this cause counts.
+//
+// A violation:
+// 1. A follower rejects an append. The leader goes back, and the follower catches up.
+// 2. The network delivers a copy of the old rejection.
+// 3. The leader goes back again, and resends entries that the follower holds.
+//
+// Exceptions:
+// - A follower that reports a damaged disk may be sent acknowledged entries again, since it has
+//   lost them.
+// - Any acceptance counts as a cause, even a late one. It still allows no acknowledged entry to be
+//   sent again.
+// - A member that is removed and added again starts with nothing acknowledged.
 
 import { invariant } from "@raftkv/core";
 import {
@@ -20,32 +37,33 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { NodeInput } from "../observe/observer.ts";
 import type { Rule, Step } from "./rule.ts";
 
-/** Messages to a follower in a term, and its answers. */
+/** The state of replication to one follower in one term. */
 interface Feed {
-  /** The last append; null if it was none yet. */
+  /** The index before the latest append and its last index, or null before the first append. */
   last: { readonly after: LogIndex; readonly end: LogIndex } | null;
   /**
-   * Whether the leader certainly has no other append in the network than that one, and awaits an
-   * answer.
+   * Whether the leader is certainly probing: it waits for the response to the latest append alone.
    */
   isProbed: boolean;
   /** Whether a snapshot is being sent. */
   isSnapshot: boolean;
-  /** The leader counts at least this for acknowledged. */
+  /** A lower bound of the leader's match index for the follower. */
   acknowledged: LogIndex;
-  /** Cause since the leader's last step to go back. */
+  /** The cause for resending that has arisen in the current step. */
   cause: "none" | "accepted" | "other";
-  /** Cause by then. */
+  /**
+   * The cause that arose in the step that has just ended. It justifies the messages of that step.
+   */
   due: "none" | "accepted" | "other";
 }
 
-/** A leadership. */
+/** One term of a leader, with the state of each follower. */
 interface Led {
   readonly term: Term;
   readonly feeds: Map<NodeId, Feed>;
 }
 
-/** I47 late answers move nothing. */
+/** Checks that a leader resends entries only with a cause (I47). */
 export class ResentEntries implements Rule {
   readonly #led = new Map<NodeId, Led>();
 
@@ -68,7 +86,7 @@ export class ResentEntries implements Rule {
     }
   }
 
-  /** A member that joins again is a new one. */
+  /** Forgets what was sent to a member that joins again. */
   onStepped({ node, now, before }: Step): void {
     if (before === null || now.configurationIndex === before.configurationIndex) return;
     const known = new Set(before.configuration.members.map(({ id }) => id));
@@ -146,7 +164,10 @@ function newFeed(): Feed {
   };
 }
 
-/** No append need follow: the follower may acknowledge all entries in the same step. */
+/**
+ * Notes the end of a snapshot transfer. It allows an append, but requires none: the follower may
+ * acknowledge all entries in the same step.
+ */
 function onSnapshotEnded(feed: Feed): void {
   feed.isSnapshot = false;
   feed.cause = "other";

@@ -1,4 +1,7 @@
-// A rule: what must hold at certain moments, whatever happens.
+// The interface of a checker of an invariant, and the events that it receives.
+//
+// In a step, a node takes one or more inputs and then hands out its messages and writes. A batch is
+// one write of entries, term and vote to the disk.
 
 import type { Configuration, LogIndex, NodeStatus } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
@@ -8,7 +11,7 @@ import type { NodeObserver } from "../observe/observer.ts";
 export interface NodeView {
   /** Its own status. */
   readonly status: NodeStatus;
-  /** The members in force for it. */
+  /** The configuration that it uses. */
   readonly configuration: Configuration;
   /** Index of that configuration in the log. */
   readonly configurationIndex: number;
@@ -32,18 +35,18 @@ export interface Commit extends Step {
 }
 
 /**
- * A rule with the memory it needs; it looks only at the moments at which it can be broken. Each of
- * its violations begins with its number and name.
+ * The checker of an invariant. It implements only the hooks at which the invariant can break. The
+ * message of each violation begins with the invariant's number and name.
  */
 export interface Rule extends Omit<Partial<NodeObserver>, "onStepped"> {
-  /** A node has ended a step, whether that changed it or not; what it sends leaves next. */
+  /** Called after every step of a node, before the messages of that step leave. */
   onTurned?(node: ObservableNode, status: NodeStatus): void;
-  /** A node's status or configuration has changed. */
+  /** Called after a step that has changed the node's status or configuration. */
   onStepped?(step: Step): void;
-  /** A node leads in a term, for the first time. */
+  /** Called when a term gets its first leader. */
   onElected?(step: Step): void;
-  /** A node has found out that more is committed; the global log does not know it yet. */
+  /** Called when a node's commit index passes that of the global log. */
   onCommitting?(commit: Commit): void;
-  /** The same step, now that the global log knows all that is committed. */
+  /** Called after `onStepped`, once the global log has recorded the commits of that step. */
   onCommitted?(step: Step): void;
 }

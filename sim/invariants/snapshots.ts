@@ -1,5 +1,16 @@
-// I18: a snapshot is of committed entries, and says so rightly: its last entry's term and the
-// configuration in force there are those of the log (§7).
+// I18: A snapshot ends with a committed entry, and names that entry's term. It holds the
+// configuration that was in force at that entry (§7).
+//
+// A violation:
+// 1. A node has applied entry 20. Entry 22 adds a voter, and is not committed.
+// 2. The node writes a snapshot at entry 20, with the configuration of entry 22.
+// 3. A new leader replaces entry 22, but the snapshot keeps the voter.
+//
+// Exceptions:
+// - A snapshot at index 0 is not checked. An operator may request one before the node has applied
+//   an entry.
+// - The configuration is compared only if the log holds a committed one up to that entry. The
+//   checker does not know the initial one.
 
 import { invariant } from "@raftkv/core";
 import type { Configuration, SnapshotMeta } from "@raftkv/core/raft";
@@ -7,7 +18,7 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { GlobalLog } from "./global_log.ts";
 import type { Rule } from "./rule.ts";
 
-/** I18 snapshots. */
+/** Checks the last entry and the configuration of each snapshot (I18). */
 export class Snapshots implements Rule {
   readonly #globalLog: GlobalLog;
 

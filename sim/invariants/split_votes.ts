@@ -1,7 +1,19 @@
-// I49: votes are not split without need. A node that asks for pre-votes steps back for one that
-// asks it, could win as well and whose id comes earlier. And a candidate asks a voter that has not
-// answered again as soon as the link to it is up, and its own vote durable: what was sent before
-// may be lost.
+// I49: Candidates do not split the vote without need.
+//
+// - A pre-candidate that grants a pre-vote to a voter with a smaller id gives up its own campaign.
+// - When the link to a member comes up, a candidate repeats its vote request unless that member has
+//   responded. The first request may have been lost.
+//
+// A violation:
+// 1. A and B time out together, and ask each other for pre-votes.
+// 2. B grants the request of A, but remains a pre-candidate.
+// 3. Both become candidates of the same term, and each votes for itself.
+//
+// Exceptions:
+// - A pre-candidate whose link breaks in the same step may go on, because that can start a new
+//   campaign.
+// - A candidate need not repeat its request before its own vote is durable, or while its disk
+//   writes a batch.
 
 import { invariant } from "@raftkv/core";
 import type { Envelope, Message, NodeId, NodeStatus, PersistBatch, Term } from "@raftkv/core/raft";
@@ -10,22 +22,24 @@ import type { NodeInput } from "../observe/observer.ts";
 import { hasVote } from "./configurations.ts";
 import type { Rule } from "./rule.ts";
 
-/** A node that campaigns, or may soon. */
+/** The state of a node's current or next campaign. */
 interface Campaign {
   term: Term;
-  /** Nodes that have answered in that term. */
+  /** The nodes that have responded to its vote request in that term. */
   readonly answered: Set<NodeId>;
-  /** Nodes to ask again, and whether nothing has prevented it since the last step. */
+  /** The members that it must ask again, each with whether the request is due by the next step. */
   readonly owed: Map<NodeId, boolean>;
-  /** Candidate that it should let win, of those that have asked it in this step. */
+  /** The voters with a smaller id that have asked it for a pre-vote in this step. */
   readonly rivals: Set<NodeId>;
-  /** Of those, whom it may not encourage now, for it did not step back. */
+  /**
+   * The rivals of the last step, if it is still a pre-candidate. It must grant them no pre-vote.
+   */
   refused: readonly NodeId[];
-  /** Whether its disk has not ended a batch, as far as it knows. */
+  /** Whether it is waiting for its disk to finish a batch. */
   isWriting: boolean;
 }
 
-/** I49 votes are not split without need. */
+/** Checks that pre-candidates give way, and that candidates repeat lost requests (I49). */
 export class SplitVotes implements Rule {
   readonly #campaigns = new Map<NodeId, Campaign>();
 
@@ -107,9 +121,7 @@ export class SplitVotes implements Rule {
   }
 }
 
-/**
- * Whether a node that asks for pre-votes itself would step back for one that asks it, and can win.
- */
+/** Whether a node is a pre-candidate, and the peer is a voter with a smaller id. */
 function isRival(node: ObservableNode, peer: NodeId): boolean {
   const { configuration, id } = node;
   return peer < id && configuration !== null && hasVote(configuration, peer) &&

@@ -1,16 +1,26 @@
-// I19, of delayed messages: none that waits for a disk outlives its term. A leader of a later term
-// may have replaced the entries before they reached the disk.
+// I19: No promise outlives its term. A vote request, a vote response or an acknowledgement leaves
+// only in the term in which the node made it. A leader of a later term may have replaced the
+// promised entries before they reached the disk.
+//
+// A violation:
+// 1. A follower accepts entry 7 in term 2. Its acknowledgement waits for a busy disk.
+// 2. The leader of term 3 replaces entry 7 before the follower has written it.
+// 3. The follower writes the new entry, and sends the old acknowledgement to the leader of term 2.
+//
+// Exceptions:
+// - A message that waited for a batch is compared with the term in which that batch began. The disk
+//   holds what the message promises, even if the node has entered a later term since.
 
 import { invariant } from "@raftkv/core";
 import type { Envelope, Message, NodeId, PersistBatch, Term } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule } from "./rule.ts";
 
-/** I19 no promise outlives its term. */
+/** Checks that no promise is sent after its term (I19). */
 export class StaleTermResponses implements Rule {
   /** The term in which each node gave its disk the last batch. */
   readonly #written = new Map<NodeId, Term>();
-  /** Messages that left with that batch: their node may have entered a later term since. */
+  /** The messages that waited for a batch. Their node may have entered a later term since. */
   readonly #released = new WeakSet<Envelope>();
 
   onWriting(node: ObservableNode, _batch: PersistBatch): void {
@@ -48,7 +58,7 @@ export class StaleTermResponses implements Rule {
   }
 }
 
-/** The term in which a message promises what a disk holds; null if it promises nothing. */
+/** Returns the term in which a message makes a promise about the disk, or null if it makes none. */
 function promisedTerm(message: Message): Term | null {
   switch (message.type) {
     case "vote_request":

@@ -1,6 +1,14 @@
-// I41: a leader that cannot persist steps down. It sends nothing any more three election timeouts
-// after it gave its disk a batch that has not ended since. A disk that was slow before gets eight
-// times as long as its last batch took on top of that.
+// I41: A leader whose disk hangs steps down. It sends no heartbeat once a batch has been unfinished
+// for more than three of the longest election timeouts.
+//
+// A violation:
+// 1. The leader gives its disk a batch, and the disk hangs.
+// 2. The leader keeps sending heartbeats.
+// 3. No follower campaigns, so the node that cannot write stays the leader.
+//
+// Exceptions:
+// - A disk that was already slow gets more time: eight times the duration of its last batch. A slow
+//   disk must not be taken for one that hangs.
 
 import { invariant } from "@raftkv/core";
 import type { BatchId, Envelope, NodeId, PersistBatch } from "@raftkv/core/raft";
@@ -11,7 +19,7 @@ import type { Rule } from "./rule.ts";
 const TIMEOUTS_MAX = 3;
 const SLOWDOWN_MAX = 8;
 
-/** I41 a leader that cannot persist gives way. */
+/** Checks that a leader whose disk hangs stops its heartbeats (I41). */
 export class StuckLeaders implements Rule {
   readonly #limitMs: number;
   /** Start of each unfinished batch, by the node's clock. */

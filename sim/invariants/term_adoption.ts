@@ -1,8 +1,16 @@
-// I46: a node that receives a message of a later term is in that term at the end of the step
-// (§5.1). A leader steps down by that, whatever the message is. The term of a pre-vote is a
-// question: no node has entered it (thesis §9.6). A vote request moves no node that leads, believes
-// in a leader or may have promised to grant no vote (thesis §4.2.3, §6.4.1), unless its leader
-// hands over.
+// I46: A node that receives a Raft message of a later term has entered that term by the end of the
+// step (§5.1). A leader thereby steps down, whatever the message is.
+//
+// A violation:
+// 1. A leads term 2, and is cut off while the others elect a leader of term 3.
+// 2. The link returns, and a follower rejects an append of A with term 3.
+// 3. A ignores that term, and still acts as leader.
+//
+// Exceptions:
+// - A pre-vote request and a granted pre-vote only propose their term (thesis §9.6).
+// - A node may ignore a vote request while it leads, may still trust its leader, or may withhold
+//   its vote for a lease (thesis §4.2.3, §6.4.1). It must not ignore one that belongs to a
+//   leadership transfer.
 
 import { invariant } from "@raftkv/core";
 import {
@@ -17,14 +25,14 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { LeaderContact } from "./leader_contact.ts";
 import type { Rule } from "./rule.ts";
 
-/** Message by which a node must be in a term. */
+/** A message that obliges its receiver to enter a term. */
 interface ReceivedTerm {
   readonly term: Term;
   readonly from: NodeId;
   readonly type: Message["type"];
 }
 
-/** I46 later terms are entered. */
+/** Checks that a node enters each later term that it receives (I46). */
 export class TermAdoption implements Rule {
   readonly #contact: LeaderContact;
   /** The term of each node at the end of its last step. */

@@ -1,15 +1,25 @@
-// I37, of the log: a leader takes no command once the entries that it has not committed have as
-// many bytes as it may leave uncommitted, so that its tail is no longer than that and one command.
+// I37: The uncommitted tail of a leader's log is bounded. The leader accepts no command once its
+// uncommitted entries have reached `uncommittedBytesMax`. So its commands exceed that bound by one
+// command at most.
+//
+// A violation:
+// 1. A leader loses contact with its followers.
+// 2. Clients keep proposing, and the uncommitted entries reach the bound.
+// 3. The leader appends another command.
+//
+// Exceptions:
+// - The bound stops only new commands. Other kinds of entries, and those of earlier terms, count
+//   towards it but may exceed it.
 
 import { invariant } from "@raftkv/core";
 import { entrySizeBytes, type LogIndex, type NodeId, type PersistBatch } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule } from "./rule.ts";
 
-/** I37 uncommitted tails are bounded. */
+/** Checks that a leader accepts no command beyond its bound (I37). */
 export class UncommittedTails implements Rule {
   readonly #bytesMax: number;
-  /** The sizes of the entries behind the commit index that each node has given to its disk. */
+  /** The sizes of the uncommitted entries that each node has given to its disk. */
   readonly #sizes = new Map<NodeId, Map<LogIndex, number>>();
 
   /** Begins with empty logs. */

@@ -1,4 +1,17 @@
-// I14: a vote goes only to a candidate whose log is at least as up to date as the voter's (§5.4.1).
+// I14: A node votes only for a candidate whose log is at least as up to date as its own (§5.4.1).
+//
+// A violation:
+// 1. The log of B ends with entry 5 of term 2, and that of C with entry 4 of term 2.
+// 2. C asks B for its vote in term 3.
+// 3. B grants it, so C can win without entry 5.
+//
+// Exceptions:
+// - If a snapshot replaces the voter's log while the vote waits for the disk, the log from before
+//   counts. The voter decided by that log.
+// - A vote is not checked if the voter's log already ends in the vote's term. Those entries came
+//   from the winner of that election.
+// - A vote is not checked if the checker cannot see the end of the voter's log, or if the candidate
+//   has since sent a request in another term.
 
 import { invariant } from "@raftkv/core";
 import type {
@@ -13,20 +26,20 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import type { NodeInput } from "../observe/observer.ts";
 import type { Rule } from "./rule.ts";
 
-/** A request, with the voter's log by then. */
+/** A vote request, and the voter's log when it arrived. */
 interface ReceivedRequest {
   readonly request: VoteRequest;
-  /** End of the durable log there by then; null if the node did not know that itself. */
+  /** The end of the voter's durable log then, or null if it is not known. */
   readonly own: LogPosition | null;
-  /** Whether a snapshot took the place of that log, for the voter not before the request. */
+  /** Whether a snapshot has replaced that log, and the voter did not know it at the request. */
   isReplaced: boolean;
 }
 
-/** I14 votes for what is up to date. */
+/** Checks that no vote goes to a candidate whose log is behind (I14). */
 export class UpToDateVotes implements Rule {
   /** The last request of each candidate to each voter, by voter. */
   readonly #requests = new Map<NodeId, Map<NodeId, ReceivedRequest>>();
-  /** Nodes whose log was replaced by a snapshot on the disk, without their knowledge yet. */
+  /** The nodes that have not learned yet that a snapshot has replaced the log on their disk. */
   readonly #unaware = new Set<NodeId>();
 
   onReceived(node: ObservableNode, from: NodeId, message: Message): void {
@@ -56,10 +69,9 @@ export class UpToDateVotes implements Rule {
     const received = this.#requests.get(id)?.get(to);
     if (received?.request.term !== message.term) return;
     const { request } = received;
-    // It voted by the log that it had, and waited for its disk, which first had a snapshot to
-    // install.
+    // The vote may have waited for the disk, which installed a snapshot first.
     const own = received.isReplaced ? received.own : lastOf(node);
-    // What the voter has from this very term came from the one it voted for.
+    // Entries of this term came from the winner of this election.
     if (own === null || own.term >= message.term) return;
     invariant(
       isAtLeast(request.last, own),
