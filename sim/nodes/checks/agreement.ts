@@ -1,4 +1,18 @@
-// The checks of a store after its faults: its members agree, and show its final state.
+// I45: After the faults have ended, all members reach the same revision and the same committed
+// membership. Its voters are exactly the members that the operator expects.
+//
+// I60: A restored or recovered store holds exactly what the old store held at that revision.
+//
+// A violation:
+// 1. A follower misses a write during a partition.
+// 2. The partition ends, but the follower never receives the write.
+// 3. Its revision still differs after `SERVING_MS_MAX`, which breaks I45.
+//
+// Exceptions:
+// - Below cluster version 5, the index of the membership is not compared. The snapshots of those
+//   versions lack it.
+// - Only keys that were written once are compared after a restore. For those, the old store's final
+//   state shows what it held at any earlier revision.
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { storeKeyOf } from "../clients/deno_kv_client.ts";
@@ -11,7 +25,9 @@ import { WRITTEN_ONCE } from "../workloads/numbers.ts";
 import type { World } from "../world/world.ts";
 import { SERVING_MS_MAX } from "./serving.ts";
 
-/** Waits until all members have the same revision and membership, with just these members as voters. */
+/**
+ * Waits until all members agree on the revision and the membership, and fails the run otherwise.
+ */
 export async function checkAgreement(site: VirtualCluster): Promise<void> {
   const members = [...site.members];
   const voters = members.map(({ nodeId }) => nodeId).sort().join();
@@ -50,7 +66,7 @@ export function readWrittenOnce(job: Job): Promise<readonly Entry[]> {
   );
 }
 
-/** Checks that a new store has just the entries of the old one up to a revision. */
+/** Checks that a new store has exactly the entries of the old one up to a revision. */
 export function checkRestored(
   world: World,
   { before, after, revision }: {

@@ -1,4 +1,20 @@
-// Follows the scheduled backups on one disk. It knows their stores from the run, not from their names.
+// I64: A node deletes no backup of another store, and each store keeps a good backup on the host. A
+// node reports a damaged latest backup before it saves the next one.
+//
+// I72: A node never deletes a backup that holds writes which its store has lost.
+//
+// The checker follows the scheduled backups on one disk. It knows the store of each file from the
+// run, and does not trust the file's name for that.
+//
+// A violation:
+// 1. All members lose their data, and start as a new, empty store.
+// 2. The new store writes its own scheduled backups.
+// 3. Their rotation deletes the backups of the lost store, which breaks I64.
+//
+// Exceptions:
+// - A stray node may delete the backups of another stray. The checker does not tell their stores
+//   apart.
+// - A store need not have a good backup after the run itself has damaged its only one.
 
 import { basename } from "node:path/posix";
 import type { Drive } from "../world/drive.ts";
@@ -22,11 +38,11 @@ export class BackupShelf {
   readonly #world: World;
   readonly #drive: Drive;
   readonly #name: string;
-  /** The store of each file that got its name; null for that of a stray node. */
+  /** The store of each backup file, or null if a stray node wrote it. */
   readonly #stores = new Map<string, string | null>();
-  /** The stores of which a backup was durable. */
+  /** The stores that have had a durable backup. */
   readonly #saved = new Set<string>();
-  /** The backups with writes that their store has lost. */
+  /** The backups that hold writes which their store has lost. */
   readonly #lastCopies = new Set<string>();
   /** The store whose latest backup was damaged, until a node reports that. */
   #unreported: string | null = null;
@@ -56,7 +72,7 @@ export class BackupShelf {
     );
   }
 
-  /** Takes a node's report that a backup is durable. */
+  /** Records a node's report that a backup is durable. */
   onSaved(path: string): void {
     const store = this.#stores.get(basename(path));
     if (!store) return;
@@ -70,7 +86,7 @@ export class BackupShelf {
     return this.good.filter((name) => this.#stores.get(name) === store && revisionOf(name) > above);
   }
 
-  /** Demands that the backups of a store above a revision stay for good, and returns their names. */
+  /** Forbids the deletion of a store's backups above a revision, and returns their names. */
   keepAfter(store: string, revision: number): readonly string[] {
     const names = this.goodOf(store, { above: revision });
     for (const name of names) this.#lastCopies.add(name);
@@ -96,7 +112,9 @@ export class BackupShelf {
     return true;
   }
 
-  /** Takes a node's report of a failure. Returns whether it names a backup that was damaged on purpose. */
+  /**
+   * Records a node's report of a failure. Returns whether it names a backup that the run damaged.
+   */
   maybeTakeReport(message: string): boolean {
     const isOfDamage = this.#damaged.values().some((name) => message.includes(name));
     if (isOfDamage) this.#unreported = null;

@@ -1,4 +1,15 @@
-// "Clocks" in docs/guarantees.md. It runs in a calm, where the time of each expiry is known.
+// I83: Wrong clocks change no expiry, and the members report them ("Clocks" in docs/guarantees.md).
+// The check runs after all other faults have ended, so the time of each expiry is known.
+//
+// A violation:
+// 1. A client writes a key that lives for an hour.
+// 2. The leader's clock jumps two hours ahead.
+// 3. The key expires at once.
+//
+// Exceptions:
+// - The `expireIn` of Deno KV is not checked if at least half of the clocks are wrong. It expires
+//   by the date of the store, which those clocks then decide.
+// - The check is skipped below cluster version 3, where the leader's clock alone decides the date.
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { openKv } from "@raftkv/denokv";
@@ -9,13 +20,13 @@ import type { Machine } from "../site/machine.ts";
 
 const HOUR_MS = 3_600_000;
 
-/** The lives of a key that must expire during the check, and of one that must not. */
+/** The lifetimes of a key that must expire during the check, and of one that must not. */
 const LIVES_MS = { short: 2_000, long: HOUR_MS };
 
 /** The time in which the members compare their clocks, and the leader deletes what is due. */
 const REACTION_MS = 2_500;
 
-/** The check. */
+/** The procedure that makes clocks jump, and checks expiries and reports. */
 export const CLOCK_JUMP: Procedure = {
   name: "clock-jump",
   what: "at the end, the clocks of the leader or of all jump by hours while keys wait to expire",
@@ -56,7 +67,10 @@ export const CLOCK_JUMP: Procedure = {
   },
 };
 
-/** Sets clocks to one wrong date. A node may then start with that date, and lead. */
+/**
+ * Sets clocks to one wrong date. In half of the cases, one of their nodes restarts and is asked to
+ * lead.
+ */
 async function jump(job: Job, machines: readonly Machine[]): Promise<void> {
   const { operator, dice } = job;
   const aheadMs = dice.pick([1, -1])! * dice.logUniform(2, 1_000) * HOUR_MS;
@@ -70,7 +84,7 @@ async function jump(job: Job, machines: readonly Machine[]): Promise<void> {
   await operator.command((kv) => kv.moveLeader(machine.nodeId!));
 }
 
-/** Checks that each member reports just those members whose date differs from its own. */
+/** Checks that each member reports exactly those members whose date differs from its own. */
 async function checkReports({ site }: Job, wrong: readonly Machine[]): Promise<void> {
   const members = [...site.members];
   const reportsRightly = (machine: Machine) =>

@@ -1,7 +1,19 @@
-// I31 to I35 for the data directory of a real node.
+// I31 to I35, for the data directory of a real node: What the store calls durable is synced, and
+// every start finds it again. A start finds no batch that a full disk has refused. It finds a
+// snapshot and a log that reaches it, or needs no snapshot.
 //
-// The ledger takes a write once the store calls it durable, and the virtual disk must have synced it by
-// then. Raft's invariants compare each message with the ledger. Each start must find its contents.
+// The ledger records a write once the store calls it durable. The checkers of sim/invariants
+// compare each message with the ledger.
+//
+// A violation:
+// 1. The store writes a batch, and reports it as durable without a sync. That breaks I33.
+// 2. The power fails, and the disk drops the batch.
+// 3. The next start lacks entries that the ledger holds, which breaks I31.
+//
+// Exceptions:
+// - A crash may keep or lose the batch and the snapshot that were being written.
+// - A directory that a fault has ever damaged may lack entries or its state. Damaged files can
+//   remain after a repair.
 
 import { type Storage, StorageFullError } from "@raftkv/core";
 import { isCorrupt, isStateLost, type PersistBatch, type SnapshotMeta } from "@raftkv/core/raft";
@@ -10,11 +22,11 @@ import { checkLastApplied, checkRecovered } from "@raftkv/sim/internal";
 import { snapshotName } from "@raftkv/storage/internal";
 import type { World } from "../world/world.ts";
 
-/** Takes the writes that a store calls durable. */
+/** Receives the writes that a store calls durable. */
 export interface DurableWrites {
-  /** Called before the ledger takes a batch. */
+  /** Called before the ledger records a batch. */
   onPersisting(batch: PersistBatch): void;
-  /** Called after it has. */
+  /** Called after the ledger has recorded it. */
   onPersisted(batch: PersistBatch): void;
   onSnapshot(meta: SnapshotMeta): void;
   onInstalled(meta: SnapshotMeta): void;
@@ -44,7 +56,7 @@ export class DiskLedger {
     this.#files = files;
   }
 
-  /** Checks the state that a store has recovered, and follows its calls from now on. */
+  /** Checks the state that a store has recovered, and records its writes from now on. */
   follow(store: Storage, writes: DurableWrites): void {
     this.#world.check(() => this.#checkStart(store));
     this.#world.spawn(async () => this.#checkSynced("its log", await this.#files.unsyncedLog()));

@@ -1,5 +1,16 @@
-// The weaker promise after a mistake that breaks Raft's assumptions: once the witnesses are back, a loss
-// is reported, and no directory loses a write that it knew to be committed.
+// I72: After a mistake that breaks Raft's assumptions, acknowledged writes may be lost, but not
+// silently. A witness is a node that still holds such a write. Once the witnesses are back, a node
+// exits or `health` is critical. No directory loses a write that it knew to be committed. The check
+// finds a directory's writes by running `recover` on a copy of it.
+//
+// A violation:
+// 1. A and B commit a write while C is down.
+// 2. B stops, and the disk of A is set back to an older copy. A and C elect a leader without the
+//    write.
+// 3. B returns, and lets that leader overwrite the last copy.
+//
+// Exceptions:
+// - Any exit of a node and any critical finding count as the report. Their words are not checked.
 
 import { keyFromText } from "@raftkv/core/kv";
 import { runHealth } from "../operator/health.ts";
@@ -10,7 +21,7 @@ import { Drive } from "../world/drive.ts";
 import { allServe, SERVING_MS_MAX } from "./serving.ts";
 
 /**
- * Ends all faults, starts every node that has not exited, and checks the weaker promise.
+ * Ends all faults, starts every node that has not failed, and checks I72.
  *
  * @param keys Keys that were written at most once, and never deleted.
  */
@@ -35,7 +46,9 @@ export async function checkLastCopies(job: Job, keys: readonly string[]): Promis
   });
 }
 
-/** Checks that a node has exited, or `health` is critical, if a leader serves without these keys. */
+/**
+ * Checks that a node exits, or `health` is critical, if a leader serves without one of these keys.
+ */
 async function checkReported(job: Job, committed: ReadonlySet<string>): Promise<void> {
   const { site, operator } = job;
   const machines = [...site.machines];

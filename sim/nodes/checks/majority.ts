@@ -1,4 +1,18 @@
-// The check of progress: while a minority stays broken, a connected majority of the current voters serves.
+// I38: A connected majority of the current voters serves, while the other members stay broken. Each
+// voter of that majority must serve a write and a read within `SERVING_MS_MAX`. The current voters
+// are those of the committed configuration, and of every later one that a log holds.
+//
+// A violation:
+// 1. D is added as a voter while C is down, so the log of C does not name D.
+// 2. A fails. B, C and D run, and are a majority.
+// 3. C refuses the links of D, and no request succeeds.
+//
+// Exceptions:
+// - The check first ends all faults, and chooses no member that is damaged, stray, or stopped by
+//   the operator. It is skipped if the rest are no majority.
+// - It chooses no two members of which neither has the other's address. They need `--join` to meet.
+// - A pending change of members may commit meanwhile. A node that loses its vote by it need not
+//   serve, and the check ends if the chosen nodes are no longer a majority.
 
 import { type Configuration, isVoter } from "@raftkv/core/raft";
 import type { Operator } from "../operator/operator.ts";
@@ -10,9 +24,9 @@ import { probe, SERVING_MS_MAX } from "./serving.ts";
 import { checkStray } from "./strays.ts";
 
 /**
- * Chooses a bare majority of voters that have their data, wherever faults and procedures stand. It
- * connects and starts them, breaks the other members, and asks each of them for a write and a read.
- * Stray, empty and removed nodes mostly stay up.
+ * Chooses a bare majority of voters that have their data, at any point of a fault or procedure. It
+ * connects and starts them, kills or cuts off the other members, and asks each chosen voter for a
+ * write and a read. Stray, empty and removed nodes mostly stay up.
  */
 export async function checkMajority(operator: Operator, dice: Dice): Promise<void> {
   const { site } = operator;
@@ -45,7 +59,7 @@ export async function checkMajority(operator: Operator, dice: Dice): Promise<voi
   });
 }
 
-/** Returns voters of which none can be left out; null if the operator has stopped too many. */
+/** Returns a majority without a spare voter, or null if too few voters are available. */
 function drawMajority({ machines, store }: VirtualCluster, dice: Dice): Machine[] | null {
   const { committed } = store.configurations;
   const isListed = ({ nodeId }: Machine) => committed.members.some(({ id }) => id === nodeId);
@@ -96,7 +110,7 @@ async function demandService(operator: Operator, majority: readonly Machine[]): 
       }
     });
   }
-  // A change that was on its way may take the majority, or a vote, from these machines.
+  // A pending change may end this majority, or take the vote from one of its machines.
   const isMajority = () => configurations.isQuorum(majority.map(({ nodeId }) => nodeId));
   const owing = () =>
     [...waiting].filter(([{ nodeId }]) => isVoter(configurations.committed, nodeId!));

@@ -1,10 +1,12 @@
-// Shows one process of a real node to the invariants of sim/invariants.
+// Reports the events of one process of a real node to the checkers of sim/invariants.
 //
-// It wraps the methods that the event loop calls, so it sees their true order. A message counts as sent
-// when the transport gets its bytes.
+// It wraps the methods that the event loop calls, so it sees their true order. A message counts as
+// sent when the transport gets its bytes.
 //
-// A stray, a clone and any node after a breach share no log with the members. Only the rules that compare
-// a node's messages with its own disk hold for them.
+// Exceptions:
+// - A stray, a clone of a running node and any node after a breach share no log with the members.
+//   Only the checkers that compare a node's messages with its own disk apply to them: I2, I3, and
+//   I19 in `durable_promises.ts`. The ledger of the disk still checks I31 to I35.
 
 import { decodeMessage, encodeMessage } from "@raftkv/core/codec";
 import {
@@ -41,7 +43,7 @@ export class ObservedNode implements ObservableNode {
   readonly id: NodeId;
   readonly incarnation: string;
   readonly disk: ObservableDisk;
-  /** The time of the last input. To read the node's clock would count as work. */
+  /** The time of the last input. Reading the node's own clock would advance virtual time. */
   readonly clock = { monotonicMs: 0 };
   readonly #world: World;
   readonly #store: Store;
@@ -54,7 +56,9 @@ export class ObservedNode implements ObservableNode {
     new DurableTerms(),
     new DurablePromises(),
   ]);
-  /** The messages of the last turn that need not wait for the disk, and have not left yet. */
+  /**
+   * The number of messages of the last turn that need not wait for the disk, and have not left yet.
+   */
   #immediateCount = 0;
 
   constructor(
@@ -116,7 +120,8 @@ export class ObservedNode implements ObservableNode {
       onSnapshot: (meta) => this.#check((rules) => rules.onSnapshot(this, meta)),
       onInstalled: (meta) => this.#check((rules) => rules.onInstalled(this, meta)),
     });
-    // The rules compare the recovered log with what was written, and learn of a batch that a crash has kept.
+    // Report the recovered log as a batch. The checkers then compare it with what was written, and
+    // learn of a batch that survived a crash.
     const { hardState } = store.recovered;
     const entries = store.recovered.entries.filter((entry): entry is Entry => !isCorrupt(entry));
     const found = { ticket: 0 as BatchId, hardState, entries, repairs: [] };

@@ -1,4 +1,5 @@
-// The log of one store, as Raft's invariants judge it. A restore or a recovery begins another.
+// Keeps one checker of Raft's invariants for all nodes of a store. A restore or a recovery begins a
+// new store, with a new checker.
 
 import { crc32 } from "node:zlib";
 import {
@@ -14,7 +15,7 @@ const STATES_MAY_DIFFER = ["lost-state", "flipped-bit"];
 
 /** The circumstances of a node's start. Those of the first node hold for the store. */
 interface Start {
-  /** The faults of the run that have begun, now and later. */
+  /** The faults of the run that have begun. The set grows as the run goes on. */
   readonly begun: ReadonlySet<string>;
   readonly timing: RaftTiming;
   /** The end of its snapshot, if it has one. */
@@ -23,12 +24,16 @@ interface Start {
 
 /** The nodes of one store, and their checker. */
 export class RaftHistory {
-  /** The latest process of each node. A disk that is lost still counts for what it has acknowledged. */
+  /**
+   * The latest process of each node. A lost disk still counts for what its node has acknowledged.
+   */
   #nodes: readonly ObservableNode[] = [];
   readonly #messages = new Map<string, Uint8Array>();
   #checker: InvariantChecker | null = null;
 
-  /** Takes a process that starts, and returns the checker; null for the clone of a running node. */
+  /**
+   * Registers a process that starts. Returns the checker, or null for the clone of a running node.
+   */
   admit(node: ObservableNode, { begun, timing, start }: Start): InvariantChecker | null {
     const former = this.#nodes.find(({ id }) => id === node.id);
     if (former?.status()) return null;
@@ -41,7 +46,10 @@ export class RaftHistory {
     });
   }
 
-  /** Returns one array for all equal messages of a sender. I44 compares by identity, and sockets copy. */
+  /**
+   * Returns the same array for all equal messages of a sender. The checker of I44 compares arrays
+   * by identity, but sockets copy them.
+   */
   intern(from: NodeId, bytes: Uint8Array): Uint8Array {
     const key = `${from} ${crc32(bytes)}`;
     if (!this.#messages.has(key)) this.#messages.set(key, bytes);

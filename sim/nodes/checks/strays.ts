@@ -1,4 +1,24 @@
-// The checks of a node that runs beside a serving majority, on a directory of another store.
+// The checks of a stray: a node that runs on a directory of another store, beside the real one.
+//
+// I68: A founder that has started empty exits once its old peers reach it.
+//
+// I69: A new client gets all its responses from one store.
+//
+// I70: `health` is critical if two stores serve. It does not advise to stop a node of the real
+// store, nor to recover, restore or replace.
+//
+// A violation:
+// 1. The first node of a grown cluster loses its disk, and founds a new store with its old
+//    settings.
+// 2. The other members keep serving the real store.
+// 3. `health` asks all of them, and does not report two stores. That breaks I70.
+//
+// Exceptions:
+// - A check fails only if the nodes that it relies on still serve at its end. Otherwise a fault may
+//   explain the result.
+// - I70 is not checked if a term changes while `health` runs, since it may have seen two moments.
+// - I70 is not checked for copies with the same id, term and revision. They look like one node at
+//   two URLs.
 
 import { connect } from "@raftkv/client";
 import type { Finding } from "@raftkv/core/api/findings";
@@ -17,7 +37,7 @@ export interface Sides {
   readonly majority: readonly Machine[];
 }
 
-/** Checks that an emptied founder yields, and that `health` names any other stray that serves. */
+/** Checks I68, I69 and I70 for a stray beside a serving majority. */
 export async function checkStray(
   operator: Operator,
   { stray, majority }: Sides,
@@ -87,7 +107,10 @@ export async function checkNewClient(
 
 const READ_PAUSE_MS = 100;
 
-/** Whether a node is the sole voter of an empty store, where the members dial their founder. */
+/**
+ * Whether a node is the only voter of an empty store, at the URL where the members expect their
+ * founder.
+ */
 function isEmptiedFounder(
   { store }: VirtualCluster,
   { run, url, configuration }: Machine,

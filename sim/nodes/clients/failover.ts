@@ -1,7 +1,20 @@
-// Lets the specialists live through a storm, and then takes away the nodes that they began with.
+// I78: Every kind of call reaches the members that its client could have learned of. The
+// specialists are programs that each make one kind of call. They live through a storm, and then
+// lose the nodes that they began with.
 //
-// A program could have learned of a member if it has made progress beside it for `LEARN_MS`, without a
-// fault. It owes progress as long as one such member, or one of its endpoints, is in the serving majority.
+// A program could have learned of a member if it has made progress beside it for `LEARN_MS`,
+// without a fault. It must make progress as long as one such member, or one of its endpoints, is in
+// the serving majority.
+//
+// A violation:
+// 1. A program only watches, and has node A as its only endpoint.
+// 2. Its client never asks for the member list.
+// 3. A is killed, and the watch stops although B and C serve.
+//
+// Exceptions:
+// - The programs are not checked if no founder's URL still belongs to a member after the storm.
+//   They may have had no calm time to learn of the others.
+// - No node is taken away from fewer than three members, since the rest would be no majority.
 
 import { replace } from "../operator/members.ts";
 import type { Happening } from "../plan.ts";
@@ -10,7 +23,7 @@ import { LEARN_MS, Specialists } from "../workloads/specialists.ts";
 import type { VirtualLoad } from "./load.ts";
 import { judgeError, type VirtualUser } from "./virtual_user.ts";
 
-/** The two ways in which their nodes go. */
+/** The two ways in which the specialists lose their nodes. */
 export const FAILOVERS: readonly Happening[] = [
   {
     name: "failover",

@@ -1,4 +1,13 @@
-// Runs the workloads on virtual nodes. Steps begin at random times, whether or not earlier ones have ended.
+// Runs the workloads on virtual nodes. Steps begin at random times, whether or not earlier ones
+// have ended. This file also decides which steps must end after a storm (I39).
+//
+// Exceptions:
+// - A step need not end if none of its client's endpoints is a member any more. A watch would wait
+//   for ever.
+// - The step of a plain client need not end if its node has not stayed up. The client may never
+//   notice that.
+// - Once a clock has been wrong, a `ttl` may end early by 2% of the time since then. The leader's
+//   clock may run that much too fast.
 
 import type { Job } from "../operator/operator.ts";
 import type { Happening } from "../plan.ts";
@@ -53,7 +62,7 @@ interface Running extends Workload {
 interface Step {
   readonly what: string;
   readonly workload: Running;
-  /** Whether it still has to end. */
+  /** Whether the step still has to end. */
   readonly isOwed: () => boolean;
 }
 
@@ -203,7 +212,7 @@ export class VirtualLoad implements Load {
     return this.#rows[row] = this.#addUser({ protocol: ROWS[row]! });
   }
 
-  /** Returns whether a step that begins now has to end. A watch waits for ever if it knows no member. */
+  /** Returns a function that says whether a step which begins now still has to end. */
   #debtOf({ client, program }: VirtualUser): () => boolean {
     const site = this.#site;
     const endMs = site.world.nowMs + REQUEST_MS_MAX;

@@ -1,5 +1,28 @@
-// The checks of a request that need to know its node, and so exist only in the simulator: a change of
-// leader fails no request (I58), and a node does not go back in time (I57).
+// The checks of a request that need to know its node, and so exist only in the simulator.
+//
+// I57: A node does not go back in time. A stale read or a new watch shows at least the revision
+// that the node had before its start. After a clean stop, the node serves stale reads without a
+// leader.
+//
+// I58: A change of leader fails no write or linearizable read that has time left. A write does not
+// time out while a later write at the same node succeeds.
+//
+// A violation:
+// 1. A client sends a write to a follower, with a timeout of five seconds.
+// 2. The leader crashes.
+// 3. The follower responds with `no_leader` at once, which breaks I58.
+//
+// Exceptions:
+// - A client that retries hides the responses of its node. Only the revisions of its stale reads
+//   are checked, and only if it cannot change its node.
+// - A request may fail if its node stops or restarts, is a stray, or is expected to exit. It may
+//   also fail once the operator has decided to remove or replace that member.
+// - I58 is not checked at a node that installs a snapshot meanwhile, or below cluster version 5.
+//   The node may then not find the write's outcome in its log.
+// - A node may refuse a stale read after a crash or an I/O error, after a stop with a full disk, on
+//   a directory that was ever damaged, or while its machine has a fault. It may lack its last
+//   state.
+// - A crash may lose the revisions of the last 1.5 seconds (`../site/past_state.ts`).
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import type { Machine } from "../site/machine.ts";
@@ -29,7 +52,7 @@ export function destinationOf(site: VirtualCluster, program: Program): Destinati
   return machine?.run?.node ? { machine, run: machine.run } : null;
 }
 
-/** Whether a node has been up since a request began, and is a member that nobody stops. */
+/** Whether a node has run since a request began, and is a member that is not expected to stop. */
 export function hasStayedUp({ store }: VirtualCluster, { machine, run }: Destination): boolean {
   return machine.run === run && !run.isStopping && !store.dismissed.has(machine.nodeId) &&
     machine.expectedErrors.length === 0 && !machine.isStray;
@@ -69,7 +92,9 @@ export function withNodeChecks(client: StoreClient, caller: Caller): StoreClient
 }
 
 interface Request extends Caller {
-  /** Null if the client retries, and so does not show what its node has responded. */
+  /**
+   * The node of the request. It is null if the client retries, which hides the node's responses.
+   */
   readonly destination: Destination | null;
 }
 
@@ -95,7 +120,7 @@ async function withLeader<T>(
   } else if (code !== null && LEADERLESS.has(code)) {
     const leftMs = Math.round(startMs + timeoutMs - world.nowMs);
     check.leaderChange(world.nowMs >= endMs, `${code} with ${leftMs} ms left`);
-    // The node has had the request since then at the latest, and proposes writes in their order.
+    // The request reached the node by this time, and a node proposes writes in their order.
     const arrivedMs = world.nowMs - timeoutMs + EARLY_MS;
     const later = run.plainWrites.find((each) => each.startMs > arrivedMs && each.endMs < endMs);
     const evidence = `${code}, although a later write succeeded at ${later?.endMs} ms`;
@@ -145,5 +170,7 @@ const LEADERLESS: ReadonlySet<string> = new Set([
   "timeout",
 ]);
 
-/** A node may respond so much before the client's deadline, so that its response arrives in time. */
+/**
+ * The time by which a node may respond before the client's deadline, so that the response arrives.
+ */
 const EARLY_MS = 250;

@@ -1,5 +1,20 @@
-// A watch of etcd's API on keys that seldom change, and their writer. The watch is often away while the store
-// compacts. It resumes on any node as Go's client does: after its last response, or at its creation.
+// I27, for a watch of etcd's API on keys that seldom change: The watch misses no event. A node
+// cancels it as compacted only if its keys may have changed in the compacted revisions.
+//
+// The watch is often disconnected while the store compacts. It resumes on any node as Go's client
+// does: after its last response, or at its creation. This file also writes its keys.
+//
+// A violation:
+// 1. The watch disconnects at revision 10.
+// 2. Other keys change, and the store compacts up to revision 60.
+// 3. The watch resumes, and the node cancels it although it has missed nothing.
+//
+// Exceptions:
+// - A cancellation is accepted after an expiring, failed or unfinished write of the watched keys.
+//   The checker does not know the revision of that change.
+// - It is accepted at the revision of a restore, which compacts that revision too.
+// - It is accepted for a watch that was created below cluster version 8. Those versions keep no
+//   record of compacted deletions.
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
@@ -17,7 +32,7 @@ interface Keys {
   readonly matches: (key: string) => boolean;
   /** The revision at which the watch resumes; 0 until it is created. */
   next: number;
-  /** The number of changes whose revision is unknown: open writes and expiries. */
+  /** The number of changes whose revision is unknown: failed or unfinished writes, and expiries. */
   doubts: number;
   checker?: WatchChecker;
 }

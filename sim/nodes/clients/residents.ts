@@ -1,5 +1,22 @@
-// Programs that stay through storms and disasters. Each writes one key after the other, and must change
-// its store only when the old one has ended.
+// I69: A client keeps to its store while that store serves, and follows the one that replaces it.
+// The residents are long-lived programs that stay through storms and disasters, and may meet stray
+// nodes. Each writes one key after the other.
+//
+// A violation:
+// 1. A resident writes a key to the real store.
+// 2. A stray node with an empty store starts at one of its endpoints.
+// 3. The resident writes its next key to the stray, while the real store still has a leader.
+//
+// Exceptions:
+// - Two writes are compared only at a leader that has had its quorum since before the first, while
+//   no fault delayed a response. A client may otherwise take its store for gone.
+// - They are not compared below cluster version 6, where stores have no id.
+// - A resident need not follow the new store if none of its endpoints is a member.
+// - A write may fail with `different_clusters` if the client has recently met a stray, or began at
+//   one. It may also fail so if a later store runs at an endpoint that the client never knew as a
+//   member.
+// - A resident that began at a stray is restarted once the stray is gone. It could not know the
+//   real store.
 
 import { type Client, connect } from "@raftkv/client";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
@@ -33,7 +50,10 @@ interface Resident {
 
 /** One real client for each transport. */
 export class Residents {
-  /** Whether a disaster lasts. They then write more often, as they do beside a stray node. */
+  /**
+   * Whether a disaster is in progress. The residents then write more often, as they do beside a
+   * stray.
+   */
   isBusy = false;
   readonly #operator: Operator;
   readonly #site: VirtualCluster;

@@ -1,4 +1,16 @@
-// A user of the workloads in a virtual process.
+// A user of the workloads in a virtual process, and the check of its errors.
+//
+// I61: A request fails only in a way that a correct program must expect.
+//
+// A violation:
+// 1. A client sends a valid write.
+// 2. The node throws an exception while it handles the request.
+// 3. The client gets the code `internal`.
+//
+// Exceptions:
+// - The codes in `../workloads/checkers/failures.ts` are always accepted. Faults, contention or
+//   compaction can explain them, and the check does not ask which did.
+// - A refusal for lack of room is accepted once `quota` or `full-disk` has begun.
 
 import { AssertionError } from "@std/assert";
 import type { Rule } from "../rules.ts";
@@ -26,8 +38,9 @@ export interface VirtualUserOptions extends Pick<Program, "endpoints" | "token" 
 export const USER_ADDRESSES: readonly string[] = ["10.1.0.1", "10.1.0.2", "10.1.0.3"];
 
 /**
- * A process that never hears another store, since the checkers know only one history. It cannot reach a
- * stray node, and dies if a node that it has reached turns out to be one. residents.ts meets those nodes.
+ * A process that never hears from another store, since the checkers know only one history. It
+ * cannot connect to a stray node, and dies if a node that it has reached turns out to be one. The
+ * clients in `residents.ts` meet those nodes instead.
  */
 class LoyalProcess extends Process {
   readonly #site: VirtualCluster;

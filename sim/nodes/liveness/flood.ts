@@ -1,8 +1,17 @@
-// One program offers slow nodes far more writes than they can apply, while others hold leases.
+// I90: One program's flood of writes costs no other program its lease, and does not cost the leader
+// its term. The flood offers slow nodes about twice the writes that they can serve.
 //
-// - I90: The others keep their leases, and the leader its term. Without an order of work, their renewals
-//   would wait behind the flood until the leases expire.
-// - The outcomes of the flood are true: its key counts the writes that took effect.
+// I20, I21: The outcomes of the flood are true. The version of its key counts the writes that took
+// effect.
+//
+// A violation:
+// 1. Six programs hold leases, and another floods the nodes with writes.
+// 2. The nodes serve requests in the order of arrival, so the renewals wait behind the flood.
+// 3. A lease expires, which breaks I90.
+//
+// Exceptions:
+// - The writes of the flood itself may fail. One with an unknown outcome may or may not take
+//   effect.
 
 import { connect } from "@raftkv/client";
 import { EtcdClient } from "../clients/etcd_client.ts";
@@ -12,7 +21,10 @@ import { type Operator, orFailure } from "../operator/operator.ts";
 import { Process } from "../world/process.ts";
 import { REQUEST_MS, WRITTEN } from "./requests.ts";
 
-/** The work between two readings of a node's clock. A request then takes about 2 ms, some 25 times the usual. */
+/**
+ * The virtual time that passes between two readings of a node's clock. A request then takes about 2
+ * ms, some 25 times as long as usual.
+ */
 const WORK_MS = 0.25;
 /** About twice what three nodes can serve. */
 const WRITES_PER_SECOND = 1_700;
@@ -23,14 +35,14 @@ const HOLDERS = 6;
 const TTL_SECONDS = 8;
 const KEY = `${WRITTEN}flood`;
 
-/** The numbers of the flood's writes, by what their sender was told. */
+/** The number of the flood's writes with each outcome. */
 export interface FloodOutcomes {
   applied: number;
   not_applied: number;
   unknown: number;
 }
 
-/** Floods a sound cluster, and checks the promises. */
+/** Floods a healthy cluster, and checks its leases, its term and the outcomes. */
 export async function checkFlood(operator: Operator): Promise<FloodOutcomes> {
   const { site, site: { world, store, plan } } = operator;
   const members = [...site.members];

@@ -1,9 +1,22 @@
-// Programs that write through the real clients while the slowness lasts. Each write has a key of its own, so
-// the store shows in the end whether its outcome was true.
+// I20, I21, I22: Under lasting slowness, the real clients report true outcomes. An acknowledged
+// write took effect, a refused one did not, and none took effect twice. Each write increments a key
+// of its own, so the store shows its fate at the end.
 //
-// - A patient program knows the core, and gives a write little more time than a single request gets. So its
-//   writes succeed only if it waits for a first attempt that is overdue.
-// - A hasty program knows all machines, waits for DNS before each connection, and gives up at any time.
+// Two kinds of programs write:
+//
+// - A patient program knows only the core (`slowness.ts`), and gives a write little more time than
+//   a single request gets. Its writes succeed only if the client keeps waiting for a slow first
+//   attempt. `run.ts` requires that they do (I87).
+// - A hasty program knows all machines, waits for DNS before each connection, and has a random
+//   timeout.
+//
+// A violation:
+// 1. A client sends a write to a slow node, and its timeout expires.
+// 2. It reports the write as not applied.
+// 3. The node commits the write, which breaks I21.
+//
+// Exceptions:
+// - The writes of a hasty program may fail, since its timeout may be too short.
 
 import { connect, KvError, type Outcome } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
@@ -76,7 +89,9 @@ export class Programs {
     }
   }
 
-  /** Writes for a while, and returns the ends of the patient writes. */
+  /**
+   * Writes for a while. Returns the number of successes, and the failures of the patient programs.
+   */
   async write(durationMs: number): Promise<Outcomes> {
     const { world } = this.#operator.site;
     const dice = world.diceFor(`programs at ${world.nowMs}`);

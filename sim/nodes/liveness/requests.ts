@@ -1,4 +1,5 @@
-// Requests that must succeed: those of clients that keep to one node of the core, and never retry.
+// Sends the requests that must succeed under lasting slowness (I87 in `run.ts`). Each client keeps
+// to one node of the core, and never retries.
 
 import { EtcdClient } from "../clients/etcd_client.ts";
 import { Failure } from "../clients/store_client.ts";
@@ -14,10 +15,13 @@ export const REQUEST_MS = 5_000;
 /** The mean time between two requests. */
 const PAUSE_MS = 150;
 
-/** A follower that acknowledges nothing is still sent some kilobytes. The writes must exceed them. */
+/**
+ * The value of a write. The writes must exceed the few kilobytes that a leader sends to a follower
+ * without an acknowledgement.
+ */
 const TEXT = "w".repeat(1_000);
 
-/** The ends of some requests. */
+/** The outcomes of some requests. */
 export interface Outcomes {
   succeeded: number;
   readonly failures: string[];

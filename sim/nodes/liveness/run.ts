@@ -1,13 +1,29 @@
-// One run under lasting slowness. The storms of ../run.ts check progress only after their faults have
-// ended, so they pass a cluster that takes a slow member for dead. Here the slowness stays, and:
+// One run under lasting slowness. The storms of ../run.ts check progress only after their faults
+// have ended, so they would pass a cluster that takes a slow member for dead. Here the slowness
+// stays. The core is a majority whose disks and links keep within the promised limits.
 //
-// - I87: While one leader stays, every request at a node of the core succeeds. So does every write of a real
-//   client that has as much time. Watches advance, and a lock passes on.
-// - I88: Terms stop growing. A leader in a core of equal disks keeps its term.
-// - I89: A node whose disk hangs is live but not ready, and `health` names it. It names no node of the core.
+// I87: While the leader stays the same, every request at a node of the core succeeds. So does every
+// write of a real client that has as much time. Watches advance, and a lock passes on.
 //
-// A change of leader excuses the failures of one round of requests. A leader behind a bad link is promised
-// nothing, and is killed. The usual workloads check safety meanwhile, at all nodes.
+// I88: Slowness causes no lasting elections. A leader in a core of equally slow disks keeps its
+// term.
+//
+// I89: A node whose disk hangs is live but not ready, and `health` names it. `health` calls no node
+// of the core stalled.
+//
+// A violation:
+// 1. Every sync in the core takes a second.
+// 2. The leader takes its disk for hung, and steps down.
+// 3. Each successor does the same, so the terms keep growing. That breaks I88.
+//
+// Exceptions:
+// - A round of requests in which the leader or the term changes may have failures. Another round
+//   follows.
+// - Unless the leader is in a core of equal disks, the term may rise once for each member. Each may
+//   give way to a faster one.
+// - A leader behind a bad link is promised nothing, so the run kills it.
+//
+// The usual workloads check safety meanwhile, at all nodes.
 
 import { LIMITS } from "@raftkv/core";
 import type { ClusterStatusAnswer } from "@raftkv/core/api";
@@ -28,7 +44,7 @@ import { sendRequests } from "./requests.ts";
 import { HAPPENINGS, Slowness } from "./slowness.ts";
 import { Waiters } from "./waiters.ts";
 
-/** The time that a resolver loses to a dead name server. */
+/** The time that a lookup waits for a dead name server. */
 const LOOKUP_MS = 5_000;
 
 /** The length of a round of requests. */
@@ -50,7 +66,8 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
     // The schedule reports a disk that hangs, which would count as an error.
     hasBackups: plan.hasBackups && !plan.faults.some((name) => /^(?:hung|bad)-disk$/.test(name)),
     ...plan.faults.includes("slow-disks") && {
-      // A write that begins a segment waits for four syncs, so small ones would multiply the slowness.
+      // A write that begins a segment waits for four syncs, so small segments would multiply the
+      // delay.
       segmentBytes: LIMITS.segmentBytesMax,
       // The leader must keep the writes of a few syncs, or a follower that keeps up would need snapshots.
       snapshotLogBytes: Math.max(plan.snapshotLogBytes, 30_000),

@@ -1,5 +1,5 @@
-// Draws the slowness of each disk and link. The machines of the core, which is a majority, stay within the
-// limits of docs/guarantees.md. The others may be as slow as they like, hang or die.
+// Draws the slowness of each disk and link. The core is a majority of the machines, and stays
+// within the limits of docs/guarantees.md. The others may be far slower, hang or die.
 
 import type { Happening } from "../plan.ts";
 import type { Machine } from "../site/machine.ts";
@@ -35,7 +35,10 @@ export type Fate = typeof FATES[number];
 /** The longest usual time of a sync in the core. A single one takes up to half as long again. */
 const SYNC_MS_MAX = 1_000;
 
-/** The same without `slow-disks`. Such a run has small segments, which take several syncs each. */
+/**
+ * That time in a run without `slow-disks`. Such a run has small segments, which take several syncs
+ * each.
+ */
 const QUICK_SYNC_MS_MAX = 60;
 
 /** The longest delay of a link in the core. A round trip passes the links of both its ends twice. */

@@ -1,5 +1,11 @@
-// Programs that watch, and wait for a lock, since before the slowness. Each begins at a node of its own,
-// in the core or with a hung disk, and may move to those of the others.
+// I87: Watches advance and a lock passes on, while the slowness lasts. The programs begin to watch,
+// and to wait for the lock, before the slowness. Each begins at a node of its own, which is in the
+// core or gets a hung disk. It may move to the nodes of the other programs.
+//
+// A violation:
+// 1. A program watches through a node whose disk then hangs.
+// 2. The node keeps the connection open, but applies no more entries.
+// 3. The program stays there, and never receives the next write.
 
 import { type Client, connect } from "@raftkv/client";
 import { connectOptionsOf } from "../clients/native_client.ts";

@@ -1,4 +1,20 @@
 // The program that embeds a node of the bank on every machine, and the checks of its versions.
+//
+// I66: A version of the program's machine begins only once all members have it, and never falls.
+//
+// I67: After a clean stop, the machine applies no command again.
+//
+// I83: The time of each command is a date that some node's clock has shown.
+//
+// A violation:
+// 1. A node applies commands up to revision 50, and stops cleanly.
+// 2. It writes no snapshot when it stops.
+// 3. It starts from revision 30, and applies the later commands again. That breaks I67.
+//
+// Exceptions:
+// - I67 is not checked for a stop at which the node could not save its state: its program had lost
+//   the state, or its disk was full or had failed.
+// - I67 is not checked on a directory that was ever damaged, which may have lost that snapshot.
 
 import { ApiError } from "@raftkv/core/api";
 import type { ApplyContext, MachineResult, RunningMachine } from "@raftkv/embed";

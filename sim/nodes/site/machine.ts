@@ -1,4 +1,26 @@
-// A machine with a disk, settings and a service manager, on which a node runs again and again.
+// A machine with a disk, settings and a service manager, on which a node runs again and again. It
+// checks the reports and the exits of that node.
+//
+// I61: A node reports no internal error and no failed backup, and does not exit without a cause. An
+// exit for a full disk breaks I34, and one as a removed or doubled member breaks I56.
+//
+// I75: A node reports no different contents.
+//
+// A violation:
+// 1. A peer closes its connection in the middle of a frame.
+// 2. The node does not catch the resulting error.
+// 3. It exits, which breaks I61.
+//
+// Exceptions:
+// - A node may report an injected I/O error, and exit for it. Its service manager starts it again.
+// - Once `full-disk` has begun, a node may report a full disk, and may exit for it during a start.
+// - A node may skip a backup once `small-disk`, `full-disk` or `damaged-backup` has begun. It may
+//   report a backup that the run has damaged.
+// - A procedure may announce an exit or a report, in `expectedErrors` and `expectedReport`. The
+//   decision to remove or replace a member does so.
+// - A stray may be refused. So may an empty node that has old settings or has met a stray. Only the
+//   class of the error is checked, and not its words.
+// - Contents may differ once a bit has flipped in memory, or a term has begun twice after a breach.
 
 import type { Configuration, NodeId } from "@raftkv/core/raft";
 import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
@@ -75,7 +97,7 @@ export class Machine {
   nodeId: NodeId | null = null;
   /** The last configuration that its node had. */
   configuration: Configuration | null = null;
-  /** The least that its node must still know. */
+  /** The state that its node must still have after a restart. */
   past = new PastState(0);
   /** The errors with which its node may exit: their names, or a name and the start of a message. */
   expectedErrors: readonly string[] = [];

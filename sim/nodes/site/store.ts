@@ -1,5 +1,18 @@
-// One store, from its first start or restore until the next disaster, as an observer of all its nodes
-// knows it.
+// One store, from its first start or restore until the next disaster, as an observer of all its
+// nodes knows it.
+//
+// I1: A term has at most one leader.
+//
+// I56: A member with its data stays a voter until the operator removes or replaces it.
+//
+// A violation:
+// 1. An empty clone of B starts, and asks to heal.
+// 2. The leader replaces B by the clone.
+// 3. B has lost its vote although it has its data, which breaks I56.
+//
+// Exceptions:
+// - Neither rule holds after a breach, which breaks Raft's assumptions. The store then only notes
+//   whether a term has begun twice.
 
 import {
   type Configuration,
@@ -20,7 +33,7 @@ export class Store {
   /** The URL of its first member, if that began alone and empty. */
   soleFounderUrl: string | null = null;
   readonly configurations: Configurations;
-  /** The judge of its log. */
+  /** The checker of Raft's invariants for its nodes. */
   readonly history = new RaftHistory();
   /** The members that the operator has given up: removed, replaced, or without their disk. */
   readonly dismissed = new Set<NodeId | null>();
@@ -57,7 +70,9 @@ export class Store {
     });
   }
 
-  /** Takes the state of a node after an event. `run` tells its process from others with its id. */
+  /**
+   * Records the state of a node after an event. `run` tells its process from others with its id.
+   */
   observe(
     { id, role, term, revision, appliedIndex }: NodeStatus,
     membership: Membership,

@@ -1,10 +1,20 @@
-// An operator who spoils a prefix of their own, and rolls it back by the time before the mistake.
+// I60: A rollback restores the exact values of a revision, and the time of a write finds its
+// revision. The workload overwrites a prefix of its own, and rolls it back.
+//
+// A violation:
+// 1. A client writes some keys, and notes the revision.
+// 2. It deletes them, and rolls the prefix back to that revision.
+// 3. One of the keys is still missing.
+//
+// Exceptions:
+// - A time may find a wrong revision once wrong clocks may have decided the store's date. After
+//   their correction, the date of a revision can lie in the future.
 
 import { assert, assertEquals } from "@std/assert";
 import { type Client, put } from "@raftkv/client";
 import type { Workload } from "./workload.ts";
 
-/** A rollback restores the exact values of a revision, and a time finds the revision of a write. */
+/** The workload of rollbacks. */
 export const ROLLBACKS: Workload = {
   rule: "backup",
   users: 1,

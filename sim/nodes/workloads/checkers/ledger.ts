@@ -1,8 +1,21 @@
-// The record of what clients were told, and the checker of every read.
+// I20 to I24, I28: Every read agrees with what the clients were told. No acknowledged write is
+// lost, no value is invented, and no write takes effect twice. A refused write stays invisible, and
+// a key does not expire early.
 //
-// The revision in an acknowledgement orders the writes of a key, so that no search for an order is
-// needed. A write without a known outcome stays open: it may take effect at any later revision,
-// also after writes that began later, until `Ledger.settle` closes it.
+// The ledger records each write and its outcome. The revision in an acknowledgement orders the
+// writes of a key, so no search for an order is needed.
+//
+// A violation:
+// 1. A write of a key is acknowledged at revision 7.
+// 2. A client then begins a linearizable read of that key.
+// 3. The read returns the value of revision 5.
+//
+// Exceptions:
+// - A write without a known outcome stays open until `Ledger.settle` closes it. It may take effect
+//   at any later revision, also after writes that began later.
+// - A key that expires by a date may go early once wrong clocks may have decided the store's date.
+//   That takes wrong clocks at as many hosts as half the voters, or at one host below cluster
+//   version 3.
 
 import { createHash } from "node:crypto";
 import type { StoredEntry, Value } from "@raftkv/client";
@@ -174,7 +187,7 @@ export class Ledger {
     return this.changes(matches).reduce((last, { revision }) => Math.max(last, revision), 0);
   }
 
-  /** Iterates over the rare fates that writes have had. */
+  /** Iterates over the coverage marks that the outcomes of the writes have reached. */
   *marks(): Generator<Mark> {
     for (const { outcome, seenAt } of this.#histories.values().flatMap(({ writes }) => writes)) {
       if (outcome === "refused") yield "a write is reported as not applied";
@@ -189,7 +202,10 @@ export class Ledger {
     this.#lastChecks.push(run);
   }
 
-  /** Takes checked contents as the only truth. No request may be under way, not even in a node. */
+  /**
+   * Replaces the recorded writes by contents that were checked. No request may be in progress, not
+   * even inside a node.
+   */
   settle(contents: Contents): void {
     for (const run of this.#lastChecks.splice(0)) run();
     for (const [key, history] of this.#histories) {

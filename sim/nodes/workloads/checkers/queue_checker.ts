@@ -1,5 +1,18 @@
-// The checker of a queue: no message is lost or invented, and one comes again only if its handler threw
-// or its lease may have ended.
+// I77: A queue loses no message, delivers none that was refused, and gives none up while it has
+// attempts left. A message comes again only if its handler threw or its lease may have ended.
+//
+// I76: The signal of a delivery aborts before another listener gets the message.
+//
+// A violation:
+// 1. A listener receives a message, and its handler takes longer than the lease.
+// 2. The listener reaches the store, but does not renew the lease.
+// 3. A second listener receives the same message, which breaks I77.
+//
+// Exceptions:
+// - A lease may have ended if the first listener has died. It may also have ended if a write or an
+//   outage of either listener took a quarter of the lease.
+// - Repetitions and I76 are not checked once the store may be full, as after `quota` or
+//   `full-disk`. Listeners may then work without claims.
 
 import { check, isNotApplied } from "./failures.ts";
 

@@ -1,4 +1,13 @@
-// The checker of a counter: each acknowledged addition counts once, each unknown one at most once.
+// The checker of a counter: Each acknowledged addition counts once, and a refused one does not
+// count. The workload names the invariant that a wrong count breaks.
+//
+// A violation:
+// 1. A client adds 1 to a counter of 0, and the response is lost.
+// 2. The client retries, and the store applies the addition again.
+// 3. A read returns 2.
+//
+// Exceptions:
+// - An addition that is in progress, or whose outcome is unknown, may count once or not at all.
 
 import type { Rule } from "../../rules.ts";
 import { check, isNotApplied } from "./failures.ts";

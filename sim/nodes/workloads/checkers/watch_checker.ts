@@ -1,7 +1,15 @@
-// The checker of a watch: its events are true, ordered, unique and complete.
+// I27: The events of a watch are true, ordered, unique and complete. Each change that the ledger
+// knows must have its event. The versions of a key must follow each other, which also covers
+// expiries and writes of unknown outcome.
 //
-// Each change that the ledger knows must have its event, and the versions of a key must follow each
-// other. The latter covers expiries and writes of unknown outcome.
+// A violation:
+// 1. A watch receives revision 5, and its node crashes.
+// 2. A watched key changes at revision 6.
+// 3. The watch resumes on another node, and receives revision 7 next.
+//
+// Exceptions:
+// - Events are required only up to the revision that the watch has reached. The checker does not
+//   ask why a watch was reset or cancelled.
 
 import type { WatchedChange, WatchMessage } from "../../clients/store_client.ts";
 import { check } from "./failures.ts";
