@@ -1,5 +1,20 @@
 // The mistakes that break Raft's assumptions: "A deleted, outdated or cloned directory" in
-// docs/operations.md. Acknowledged writes may be lost, so each ends its run.
+// docs/operations.md. Acknowledged writes may be lost, so each of them ends its run.
+// `../checks/last_copy.ts` and `../checks/strays.ts` check I72 and I70 afterwards.
+//
+// I72: If all disks are set back, the newer backups stay, and `health` is critical about them.
+//
+// I73: A removed member exits once it reaches a member, even while it has a leader.
+//
+// A violation:
+// 1. B is removed while it is down.
+// 2. B starts beside a hidden clone of A, and the two elect a leader.
+// 3. B reaches the real members again, and keeps running. That breaks I73.
+//
+// Exceptions:
+// - A run has no breach below cluster version 9. Those versions do not record the history that
+//   reveals one.
+// - I73 is not checked if the real store does not serve.
 
 import { ROTATION_MS } from "../checks/backup_shelf.ts";
 import { checkLastCopies } from "../checks/last_copy.ts";
@@ -11,7 +26,7 @@ import { runHealth } from "./health.ts";
 import { type Job, orFailure, type Procedure } from "./operator.ts";
 import { remove, shutDown } from "./repair.ts";
 
-/** The mistakes. */
+/** The procedures that break Raft's assumptions. */
 export const BREACHES: readonly Procedure[] = [
   {
     name: "old-disk",
@@ -157,7 +172,7 @@ async function writeAt({ site, operator }: Job, machine: Machine): Promise<strin
   return keys;
 }
 
-/** Eight of these fill a segment of the log. */
+/** The value of each such key. Eight of them fill a segment of the log. */
 const VALUE = "x".repeat(2_500);
 
 function cutBetween(one: readonly Machine[], other: readonly Machine[]): Cut {

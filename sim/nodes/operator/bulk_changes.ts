@@ -1,4 +1,18 @@
 // The procedures that change many keys: rollbacks and imports.
+//
+// I60: A rollback brings back the values of its revision.
+//
+// I62: A rollback neither deletes nor overwrites a lock that is held.
+//
+// I63: An import that is continued with `--skip` after each failure stores every key.
+//
+// A violation:
+// 1. The operator plans the rollback of a prefix.
+// 2. A program takes a lock under that prefix.
+// 3. The rollback overwrites the lock's key, which breaks I62.
+//
+// Exceptions:
+// - A rollback may fail, and is then not checked. A fault or a compacted history can cause that.
 
 import { importPairs, writerFor } from "@raftkv/cli/internal";
 import { type Client, put, rawJson, when } from "@raftkv/client";
@@ -6,7 +20,7 @@ import { listEntries } from "../clients/native_client.ts";
 import { Failure, noResponse, timersOf } from "../clients/store_client.ts";
 import type { Job, Procedure } from "./operator.ts";
 
-/** The procedures. */
+/** The procedures that change many keys. */
 export const BULK_PROCEDURES: readonly Procedure[] = [
   {
     name: "rollback",
@@ -22,7 +36,7 @@ export const BULK_PROCEDURES: readonly Procedure[] = [
   },
 ];
 
-/** Gives up at any failure, such as a write of unknown outcome or a compacted history. */
+/** Changes some keys, rolls them back and checks the result. It gives up at any failure. */
 async function rollBack(job: Job): Promise<void> {
   const { operator, site: { world }, dice } = job;
   const prefix = prefixOf(job);
@@ -70,10 +84,13 @@ async function tryLock(kv: Client, key: string): Promise<boolean> {
   return succeeded;
 }
 
-/** Fewer than the command has, so that a small file does not fit into the transactions in flight. */
+/**
+ * The number of transactions in flight. It is lower than the command's, so that a small file needs
+ * several rounds.
+ */
 const IMPORT_CONCURRENCY = 4;
 
-/** More than the transactions in flight take. */
+/** The number of keys in the file. They do not all fit into the transactions in flight. */
 const IMPORTED_KEYS = 700;
 
 async function importFile(job: Job): Promise<void> {

@@ -1,4 +1,16 @@
 // Damages the data directory of a member, and follows "Damage" in the manual.
+//
+// I59, I61: The member repairs itself from its peers, or exits with an error that names the damage.
+// The operator then replaces it.
+//
+// A violation:
+// 1. A bit flips in the snapshot of a member that is off.
+// 2. The member starts, and waits for a snapshot from its peers.
+// 3. It neither gets one nor exits, so the procedure never ends.
+//
+// Exceptions:
+// - The run accepts an exit in place of a repair, since some damage cannot be repaired. It requires
+//   the repair only if snapshots alone are damaged and the node knows its peers.
 
 import { StoredFiles } from "@raftkv/sim";
 import { DATA, type Machine } from "../site/machine.ts";
@@ -6,7 +18,7 @@ import type { Dice } from "../world/dice.ts";
 import type { Job, Procedure } from "./operator.ts";
 import { giveUp, shutDown, startEmpty, untilVoter } from "./repair.ts";
 
-/** The procedure of a storm. */
+/** The procedure that damages a stopped member during a storm. */
 export const DAMAGED_DISK: Procedure = {
   name: "damaged-disk",
   what: "a member's log, snapshots or records are damaged while it is off",
@@ -23,7 +35,7 @@ export const DAMAGED_DISK: Procedure = {
     const isRepairable = (harm === damageSnapshots && knowsPeers(machine)) || names.length === 0;
     if (!isRepairable) machine.expectedErrors = ["CorruptLogError", "LostLogError"];
     if (names.includes("incarnation")) {
-      // Its peers know it by that file, and must take it for another directory now.
+      // Its peers identify it by that file, so they must now take it for another directory.
       giveUp(job, machine);
       machine.isStray = true;
     }
@@ -31,7 +43,10 @@ export const DAMAGED_DISK: Procedure = {
   },
 };
 
-/** It needs an idle store: further writes would soon replace the snapshot. */
+/**
+ * The procedure that damages the leader's snapshot. It needs an idle store, because further writes
+ * would soon replace the snapshot.
+ */
 export const ROTTEN_SNAPSHOT: Procedure = {
   name: "rotten-snapshot",
   what: "at the end, the snapshot of the running leader is damaged, and a member needs it",
@@ -43,7 +58,7 @@ export const ROTTEN_SNAPSHOT: Procedure = {
     const machine = job.take("lose", [...site.members].filter((each) => each !== leader));
     if (machine === undefined) return;
     await shutDown(job, machine);
-    // After these the leader's log does not reach back to that member's.
+    // After these snapshots, the leader's log no longer reaches back to the stopped member's.
     for (let count = 0; count < 3; count++) {
       const value = "x".repeat(site.plan.snapshotLogBytes);
       await job.retry("a write", () => operator.command((kv) => kv.put("filler", value)));
@@ -58,7 +73,7 @@ export const ROTTEN_SNAPSHOT: Procedure = {
   },
 };
 
-/** Each returns the names of the files that it has damaged. */
+/** The kinds of damage. Each function returns the names of the files that it has damaged. */
 const HARMS = [
   flipBits,
   flipBits,
@@ -90,7 +105,10 @@ async function startAndRepair(job: Job, machine: Machine): Promise<void> {
   machine.expectedErrors = [];
 }
 
-/** Spares the last batch of the log, whose damage looks like a torn write (storage/FORMAT.md). */
+/**
+ * Flips bits in the files. It spares the last batch of the log, whose damage looks like a torn
+ * write (storage/FORMAT.md).
+ */
 function flipBits({ drive, past }: Machine, dice: Dice): string[] {
   const files = new StoredFiles(drive.files, DATA);
   const flip = () => files.flipBit(dice.random, past.ledger!.provenBytes);

@@ -1,4 +1,21 @@
-// The losses of a whole store, real or apparent, and the way to the store that serves afterwards.
+// The real or apparent losses of a whole store, and the procedures that lead to a serving store
+// again. `../checks/agreement.ts` then compares the contents (I60).
+//
+// I70: After a total loss, `health` advises to restore a backup of the lost store. It gives no such
+// advice while the store has all its data.
+//
+// A violation:
+// 1. All members start without their volumes, found an accidental store, and back it up.
+// 2. The volumes return, and the real store serves again.
+// 3. `health` advises to restore the backup of the accidental store.
+//
+// Exceptions:
+// - Once a clock has been wrong, `health` may take either store for the lost one. Only the dates of
+//   their backups say which came first.
+// - Below cluster version 6, the advice is not required once the new store has passed the revision
+//   of the lost one. Without ids, nothing else tells the stores apart.
+// - Below cluster version 9, the advice after the volumes have returned is not checked. Those
+//   versions record no history in their backups.
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { basename } from "node:path/posix";
@@ -13,9 +30,12 @@ import { recover } from "./recover.ts";
 import { loseData, shutDown } from "./repair.ts";
 import { chooseScheduled, restoreAll } from "./restore.ts";
 
-/** The loss of a store whose members agree, and the way to the next one. */
+/** The loss of a store whose members agree, and the procedure that leads to the next store. */
 export interface Disaster extends Happening {
-  /** Resolves to the last revision of the old store that the new one has, once its members vote. */
+  /**
+   * Resolves once the new store's members run, to the last revision that it has kept of the old
+   * one.
+   */
   run(job: Job): Promise<number>;
 }
 
@@ -47,7 +67,7 @@ export const DISASTERS: readonly Disaster[] = [
   },
 ];
 
-/** Only their dates say which of two stores came first. */
+/** Whether wrong clocks may have confused the order of two stores. */
 function mayMisdateStores({ site }: Job): boolean {
   return site.wrongClocks.size > 0;
 }
@@ -97,7 +117,7 @@ async function restore(job: Job): Promise<number> {
   return backup.revision;
 }
 
-/** The volumes return one by one, beside the accidental store. They may be lost for good later. */
+/** Starts all members empty, and returns their volumes one by one. A restore may follow. */
 async function forgetVolumes(job: Job): Promise<number> {
   const { site, operator, dice } = job;
   const members = dice.shuffled(site.members);

@@ -1,5 +1,19 @@
-// Flips a bit of a stored value in the memory of a member, and follows "A replica that differs" in the
-// manual. It needs a calm store: until the difference is found, that member may serve the wrong value.
+// Flips a bit of a stored value in the memory of a member, and follows "A replica that differs" in
+// the manual. It needs a calm store, because that member may serve the wrong value until the
+// difference is found.
+//
+// I74: `health` reports different contents. The member exits once a majority outvotes it, and not
+// before. It exits again after a restart. The other hosts keep a backup from before the difference.
+//
+// A violation:
+// 1. A bit flips in the memory of A while C is down.
+// 2. A and B compare their hashes, and differ.
+// 3. A exits, although no majority has shown which of the two is wrong.
+//
+// Exceptions:
+// - The procedure is skipped below cluster version 10, whose members compare no hashes.
+// - After `slow-cpu`, the operator first requests a comparison. A slow hash delays the next one by
+//   up to an hour.
 
 import { keyFromText, type KvReader, STATE_VERSIONS } from "@raftkv/core/kv";
 import { ROTATION_MS } from "../checks/backup_shelf.ts";
@@ -13,7 +27,7 @@ const FINDING_MS_MAX = 9_000;
 
 const KEY = "balance";
 
-/** The procedure. */
+/** The procedure that flips a bit in a member's memory. */
 export const FLIPPED_BIT: Procedure = {
   name: "flipped-bit",
   what: "at the end, a bit of a stored value flips in the memory of a member",
@@ -33,7 +47,7 @@ export const FLIPPED_BIT: Procedure = {
     const others = dice.shuffled(site.members).filter((member) => member !== victim);
     if (site.plan.hasBackups) await site.world.sleep(ROTATION_MS);
     const backups = others.map(({ backups }) => backups.goodOf(site.storeName));
-    // The victim is then a part of a bare majority.
+    // Without these members, the victim belongs to a bare majority, which cannot outvote it.
     const absent = dice.chance(0.4) ? others.slice(Math.floor(site.members.size / 2)) : [];
     for (const member of absent) await shutDown(job, member);
 

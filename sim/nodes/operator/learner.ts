@@ -1,11 +1,12 @@
-// A member that never votes loses its disk, and is replaced with `--replaces`.
+// A learner loses its disk, and a new node replaces it with `--replaces`. The successor must be a
+// learner too, and the former member must be gone (I56).
 
 import type { MemberJson } from "@raftkv/core/api";
 import type { Machine } from "../site/machine.ts";
 import type { Job, Procedure } from "./operator.ts";
 import { giveUp, joinFlags, loseData, remove } from "./repair.ts";
 
-/** The procedure. */
+/** The procedure that replaces a learner. */
 export const LOST_LEARNER: Procedure = {
   name: "lost-learner",
   what: "at the end, a learner is added, loses its data, and is replaced",

@@ -1,11 +1,25 @@
-// The procedures that keep the members: restarts, upgrades, backups and a full store.
+// The procedures of maintenance: restarts, upgrades, transfers, backups and a full store.
+//
+// I54: A full store takes writes again after a deletion. A member whose quota is below the store's
+// size stays a learner, and its quota stops no write.
+//
+// I60: A saved backup holds every write that was acknowledged before the command began.
+//
+// A violation:
+// 1. A write is acknowledged at revision 40.
+// 2. The operator saves a backup through a follower that lags.
+// 3. The backup has revision 38, which breaks I60.
+//
+// Exceptions:
+// - A leadership transfer or a requested snapshot may fail, since faults go on meanwhile.
+// - The operator interrupts a download after five seconds, and repeats it.
 
 import { loadBackupFrom } from "@raftkv/cli/internal";
 import { Failure, noResponse } from "../clients/store_client.ts";
 import { shutDown, startEmpty, untilVoter } from "./repair.ts";
 import { type Backup, type Job, orFailure, type Procedure } from "./operator.ts";
 
-/** The procedures. */
+/** The procedures of maintenance. */
 export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
   {
     name: "rolling-restart",
@@ -129,7 +143,9 @@ function maybePut(
   });
 }
 
-/** A member comes back with a quota below the store's size, until the operator gives it more. */
+/**
+ * Restarts a member empty, with a quota below the store's size, and later gives it the usual quota.
+ */
 async function addSmallHost(job: Job): Promise<void> {
   const { site } = job;
   await fill(job, SMALL_QUOTA_BYTES);

@@ -1,4 +1,21 @@
 // The procedures that change the members: "Members" and "Lost volumes" in docs/operations.md.
+//
+// I56: A clone with data exits, and its original keeps its place.
+//
+// I59: Each procedure ends, which includes the exit of a removed member.
+//
+// I65: A node whose data directory is emptied exits within five seconds.
+//
+// A violation:
+// 1. The operator deletes the data directory of a running node.
+// 2. The node keeps writing to its open files.
+// 3. It still runs five seconds later, which breaks I65.
+//
+// Exceptions:
+// - Only the time in which the node's machine has no fault counts towards those five seconds.
+// - A clone that cannot reach its original may keep running, as long as it gets no link.
+// - A removed node need not exit if it has no store id (below cluster version 6) and all members
+//   that it knew are replaced. Nothing proves to it that they are its cluster.
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { checkMajority } from "../checks/majority.ts";
@@ -18,7 +35,7 @@ import {
 
 const MEMBERS_MAX = 5;
 
-/** The procedures. */
+/** The procedures that change the members. */
 export const MEMBER_PROCEDURES: readonly Procedure[] = [
   {
     name: "lost-disk",
@@ -190,7 +207,7 @@ async function deleteUnderNode(job: Job, machine: Machine): Promise<void> {
   machine.expectedErrors = [];
 }
 
-/** The time in which a healthy node must notice that. */
+/** The time in which a healthy node must notice that its directory is empty. */
 const NOTICE_MS_MAX = 5_000;
 
 /** Puts the disk of a member into a machine that stays off for now. */
@@ -220,7 +237,7 @@ function dismiss(job: Job, machine: Machine): void {
   machine.expectedErrors = ["NotAMemberError"];
 }
 
-/** Checks that a former member exits, also if it is started again, and takes its machine away. */
+/** Waits until a former member exits, also if it is started again, and removes its machine. */
 async function retireAfterExit(job: Job, machine: Machine): Promise<void> {
   const { site } = job;
   await site.turn();
@@ -247,7 +264,7 @@ function lacksProof({ site }: Job, { run, configuration }: Machine): boolean {
 
 const EXIT_PATIENCE_MS = 3_000;
 
-/** The clone stays for a while, in which others may restart the original or faults may hit it. */
+/** Runs an empty clone for a while. Procedures and faults may restart its original meanwhile. */
 async function runEmptyClone(job: Job, clone: Machine): Promise<void> {
   const { site } = job;
   clone.wipe(site.store.revision);
@@ -263,8 +280,8 @@ async function runEmptyClone(job: Job, clone: Machine): Promise<void> {
 }
 
 /**
- * Checks that a clone does no harm while the others hear its original. Any other clone breaks Raft's
- * assumptions: see breaches.ts.
+ * Checks that a clone does no harm while the other members hear its original. Any other clone
+ * breaks Raft's assumptions, and belongs to `breaches.ts`.
  */
 async function runCloneWithData(
   job: Job,
@@ -280,12 +297,12 @@ async function runCloneWithData(
       others.every((other) => hasLink(other, original) && hasLink(original, other));
     await site.world.until(() => !site.network.mayBeStalled);
     if (!await site.world.until(isLinked, CLONE_MS_MAX)) return;
-    // The copy of a single node has no witness.
+    // No other member could tell the copy of a single node from its original.
     if (others.length === 0 || original.configuration!.members.length === 1) return;
     clone.mount(original.copyVolume());
     clone.expectedErrors = ["RunsTwiceError"];
-    // A clone that cannot ask its original exits too, or at least gets no link.
-    // A member that is being removed hears neither, and would make a majority with a hidden clone.
+    // A hidden clone cannot reach its original. No clone is hidden during a removal: the removed
+    // member hears neither, and would form a majority with the clone.
     const isHidden = job.dice.chance(0.6) && !isRemoving(job);
     const firewall: Cut = (from, to) => from === clone.address && to === original.address;
     if (isHidden) site.network.cuts.add(firewall);

@@ -1,4 +1,21 @@
-// The mistakes that hit one member. A majority keeps its data, so every promise holds.
+// The operator's mistakes that affect one member. A majority keeps its data, so every invariant
+// holds.
+//
+// I56: A member whose volume returns does not exit while it is still a voter.
+//
+// I68: With `--heal on`, an emptied founder heals, and founds no store beside peers that serve. A
+// member that was restored alone does not exit.
+//
+// A violation:
+// 1. The first node of a grown cluster loses its disk, while the others serve.
+// 2. It starts with `--heal on` and its old settings, which name no other member.
+// 3. It founds a new store before its peers have dialled it, which breaks I68.
+//
+// Exceptions:
+// - A member that was restored alone may exit once another node has joined its store and replaced
+//   it.
+// - Healing is checked only without faults. A founder that its peers cannot reach may found a
+//   store, and must yield later (`../checks/strays.ts`).
 
 import { checkMajority } from "../checks/majority.ts";
 import { allServe, SERVING_MS_MAX } from "../checks/serving.ts";
@@ -10,7 +27,7 @@ import type { Job, Procedure } from "./operator.ts";
 import { correctUrls, isVoterIn, loseData, shutDown, untilVoter } from "./repair.ts";
 import { maybeRestore } from "./restore.ts";
 
-/** The mistakes. */
+/** The mistakes that affect one member. */
 export const MISTAKES: readonly Procedure[] = [
   {
     name: "forgotten-volume",
@@ -87,7 +104,9 @@ async function overlook(job: Job, machine: Machine): Promise<void> {
   await job.site.turn();
 }
 
-/** Starts a member on its old volume. It has its place still, unless the empty node has taken that. */
+/**
+ * Starts a member on its old volume. It is still a voter, unless the empty node has replaced it.
+ */
 export async function bringBack(
   job: Job,
   { machine, volume }: { readonly machine: Machine; readonly volume: Volume },
@@ -160,7 +179,7 @@ async function startUnheard(job: Job, founder: Machine): Promise<void> {
   if (dice.chance(0.5)) await checkMajority(operator, dice);
 }
 
-/** Whether a member knows the others only from its settings. It cannot tell itself from an emptied one. */
+/** Whether a founder has not received its first entries. It then looks like an emptied one. */
 function isEmptyFounder({ isStray, configuration }: Machine): boolean {
   if (isStray || configuration === null) return false;
   return configuration.members.every(({ incarnation }) => incarnation === undefined);

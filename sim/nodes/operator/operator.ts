@@ -1,7 +1,9 @@
-// The person who follows the manual: their shell, their patience, and their care not to lose a majority.
+// The simulated operator, who follows the manual, retries failed commands, and never risks the data
+// of a majority.
 //
-// The operator decides by the list of hosts, their settings, their logs and the output of commands. Only
-// checks may use what the observer knows.
+// The operator decides by the list of hosts, their settings, their logs and the output of commands.
+// Only checks may use what the observer knows. There is one shortcut: the operator knows at once
+// that a host lacks its volume, and leaves it out of ordinary commands.
 
 import { type Client, connect, KvError } from "@raftkv/client";
 import type { MembersAnswer } from "@raftkv/core/api";
@@ -17,9 +19,9 @@ import { Process } from "../world/process.ts";
 
 /** A procedure of the manual. */
 export interface Procedure extends Happening {
-  /** The sum of its own fixed pauses, which do not count against its time limit. */
+  /** The sum of its fixed pauses, which do not count against its time limit. */
   readonly pausesMs?: number;
-  /** Carries it out. It does nothing if the cluster is in no state for it. */
+  /** Runs the procedure. It does nothing if the state of the cluster does not allow it. */
   run(job: Job): Promise<void>;
 }
 
@@ -40,9 +42,9 @@ export class Operator {
   backups: Backup[] = [];
   /** Whether a procedure has filled the store. */
   hasBallast = false;
-  /** The highest revision that a client was told. */
+  /** Returns the highest revision that was acknowledged to a client. */
   acknowledgedRevision: () => number = () => 0;
-  /** The hosts that have got another data directory, and are not voters yet. Commands leave them out. */
+  /** The hosts that have a new data directory, and are not voters yet. Commands leave them out. */
   readonly inRepair = new Set<Machine>();
   readonly #process: Process;
   readonly #commands: Process;
@@ -62,7 +64,7 @@ export class Operator {
     return [...this.site.members].filter((member) => !this.inRepair.has(member));
   }
 
-  /** Runs steps as one job, which holds its machines until it ends. */
+  /** Runs steps as one job, which reserves its machines until it ends. */
   async carryOut<T>(name: string, steps: (job: Job) => Promise<T>): Promise<T> {
     const job = new Job(this, `${name} ${++this.#count}`);
     this.jobs.add(job);
@@ -73,7 +75,7 @@ export class Operator {
     return result;
   }
 
-  /** Returns the operator's shell, with these endpoints. */
+  /** Returns the options of a client in the operator's shell, with these endpoints. */
   programFor(endpoints: readonly string[], timeoutMs = COMMAND_MS): Program {
     const { network, application: { token } } = this.site;
     return { network, token, process: this.#process, dice: this.#dice, endpoints, timeoutMs };
@@ -121,7 +123,7 @@ export class Job {
   readonly dice: Dice;
   /** The machines that no other job may touch. */
   readonly machines = new Map<Machine, Purpose>();
-  /** The reason of its present or last wait. */
+  /** The reason for its current or last wait. */
   waitsFor = "its turn";
 
   constructor(operator: Operator, name: string) {
@@ -136,7 +138,10 @@ export class Job {
     this.site.world.note(`operator, ${this.name}: ${what}`);
   }
 
-  /** Takes a member that no other job has; undefined if there is none, or a majority would be at risk. */
+  /**
+   * Reserves a member that no other job has. Returns undefined if there is none, or if a majority
+   * would be at risk.
+   */
   take(purpose: Purpose, among: Iterable<Machine> = this.site.members): Machine | undefined {
     const { members } = this.site;
     const taken = new Map([...this.operator.jobs].flatMap((job) => [...job.machines]));

@@ -1,4 +1,21 @@
-// "A lost majority" in docs/operations.md. The empty nodes start with their old settings.
+// Follows "A lost majority" in docs/operations.md. The empty nodes start with their old settings.
+//
+// I55: Members that have lost their volumes serve no read while a member with data responds. They
+// exit, or say what they wait for.
+//
+// I60: A stale backup of the survivor is marked as stale, and holds the revision that the survivor
+// had.
+//
+// A violation:
+// 1. B and C lose their volumes, while A keeps its data.
+// 2. B and C start empty, and elect a leader among themselves.
+// 3. They serve reads from an empty store beside A, which breaks I55.
+//
+// Exceptions:
+// - An empty node whose `--cluster` does not name the survivor is not checked. It cannot know of
+//   that member, and runs on as a stray.
+// - Without healing, empty nodes may found a second store while the survivor is down. They must
+//   exit when it returns.
 
 import { rebuildFrom } from "@raftkv/cli/internal";
 import { KvStateMachine } from "@raftkv/core/kv";
@@ -30,7 +47,7 @@ export async function recover(job: Job): Promise<number> {
     machine.hasOldSettings = true;
   }
   if (dice.chance(0.5)) await saveStaleBackup(job, survivor);
-  // Only without healing can a second store arise from a list, and few runs are without.
+  // A second store can arise only without healing. Few runs lack it, so most of those try this.
   if (dice.chance(site.plan.heals ? 0.5 : 0.9)) await startWhileAway(job, { survivor, lost });
   await site.holdRunning(() => checkNoSecondStore(job, { survivor, lost }));
   await shutDown(job, survivor);
@@ -95,7 +112,10 @@ function listing({ site }: Job, { survivor, lost }: Remains): readonly Machine[]
   );
 }
 
-/** Without healing, empty nodes that hear of no data found a second store. It must end on the return. */
+/**
+ * Starts the empty nodes while the survivor is down. Checks that they elect no leader with healing,
+ * and that they exit on its return without healing.
+ */
 async function startWhileAway(job: Job, remains: Remains): Promise<void> {
   const { site } = job;
   const { world, plan } = site;
@@ -118,7 +138,7 @@ async function startWhileAway(job: Job, remains: Remains): Promise<void> {
   if (founder !== undefined) world.hit("a second store serves until a member with data returns");
 }
 
-/** Empty members must serve nothing while one with data responds. They exit, or say what they wait for. */
+/** Checks that the empty nodes serve no read until each has exited or said what it waits for. */
 async function checkNoSecondStore(job: Job, remains: Remains): Promise<void> {
   const { site, operator } = job;
   const { world } = site;

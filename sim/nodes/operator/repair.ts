@@ -1,5 +1,7 @@
-// Brings a host to its vote: docs/operations.md#lost-volumes and
-// docs/troubleshooting.md#a-node-does-not-start.
+// The steps by which the operator makes a host a voter again. They follow
+// docs/operations.md#lost-volumes and docs/troubleshooting.md#a-node-does-not-start. They include
+// giving `--join` to a node that knows no member's URL, so no check requires such a node to find
+// the cluster alone.
 
 import type { MembersAnswer } from "@raftkv/core/api";
 import type { NodeId } from "@raftkv/core/raft";
@@ -16,7 +18,7 @@ export async function shutDown(job: Job, machine: Machine): Promise<void> {
   await job.site.turn();
 }
 
-/** Notes that the member on a machine may lose its place. */
+/** Notes that the operator has given up the member on a machine, so that it may lose its vote. */
 export function giveUp({ site }: Job, { nodeId, isStray }: Machine): void {
   if (!isStray) site.store.dismissed.add(nodeId);
 }
@@ -28,7 +30,10 @@ export function loseData(job: Job, machine: Machine): void {
   machine.wipe(job.site.store.revision);
 }
 
-/** Lets a member lose its data, and starts it again. Without healing, its old settings are a mistake. */
+/**
+ * Empties a member's directory, and starts it again. Without healing, the operator either gives it
+ * `--join` or leaves its old settings by mistake.
+ */
 export async function startEmpty(job: Job, machine: Machine, flags: Flags = {}): Promise<void> {
   const { nodeId } = machine;
   loseData(job, machine);
@@ -48,8 +53,8 @@ export function joinFlags({ site, dice }: Job, machine: Machine): Flags {
 }
 
 /**
- * Waits until `member list` shows a node as a voter at its URL, or it has a reason to stay a learner.
- * The operator looks after it whenever their patience ends.
+ * Waits until `member list` shows a node as a voter at its URL, or `hasReason` says that it stays a
+ * learner. The operator intervenes every few seconds.
  */
 export async function untilVoter(
   job: Job,
@@ -76,7 +81,7 @@ export async function untilVoter(
   await job.site.turn();
 }
 
-/** Whether a list that is final has the node of a machine as a voter, at its URL. */
+/** Whether a committed list that is not joint has the node of a machine as a voter, at its URL. */
 export function isVoterIn({ members, committed, joint }: MembersAnswer, machine: Machine): boolean {
   return committed && !joint &&
     members.some(({ id, url, role }) =>
@@ -105,7 +110,7 @@ async function lookAfter(job: Job, machine: Machine): Promise<void> {
       site.world.hit("the operator stops a second store on the advice of health");
       return await joinAnew(job, machine);
     }
-    // Where `health` leaves the choice open, the store of the untouched hosts stays.
+    // If `health` does not say which store to stop, the operator keeps that of the untouched hosts.
     const { members } = await job.members();
     const hasPlace = !site.store.dismissed.has(nodeId) &&
       members.some(({ id, url }) => id === nodeId && url === machine.url);

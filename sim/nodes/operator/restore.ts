@@ -1,4 +1,15 @@
-// "Restore" in docs/backup.md.
+// Follows "Restore" in docs/backup.md. The operator may try the old settings first, and repeats the
+// restore with new ones if the store does not serve.
+//
+// I71: The manual's steps choose the latest good backup of the store that the operator means.
+//
+// A violation:
+// 1. A host has backups of the real store, and newer ones of an accidental store.
+// 2. The operator asks for the latest backup.
+// 3. The command names one of the accidental store.
+//
+// Exceptions:
+// - A host without a good backup of the real store is not checked. It offers no right choice.
 
 import { loadBackupFrom, restoreBackup } from "@raftkv/cli/internal";
 import { storeToRestore } from "@raftkv/core/identity/internal";
@@ -17,8 +28,8 @@ import type { Backup, Job } from "./operator.ts";
 import { remove, shutDown, untilVoter } from "./repair.ts";
 
 /**
- * Fetches the backup that `snapshot list --latest` names on a host; null if it names none. Among several
- * stores, the operator chooses the id that `member list` has printed.
+ * Returns the backup that `snapshot list --latest` names on a host, or null if it names none. Among
+ * several stores, the operator chooses the id that `member list` has printed.
  */
 export async function chooseScheduled(job: Job, host: Machine): Promise<Backup | null> {
   const { world, storeName } = job.site;
@@ -61,7 +72,7 @@ export async function maybeRestore({ flags, drive }: Machine, { bytes }: Backup)
   return true;
 }
 
-/** Replaces the store by a backup. The operator may try the old settings before they write new ones. */
+/** Replaces the store by a backup, on all members. */
 export async function restoreAll(job: Job, backup: Backup): Promise<void> {
   const { site, dice } = job;
   if (dice.chance(0.5) && await maybeRestoreWithOldSettings(job, backup)) return;
@@ -70,7 +81,10 @@ export async function restoreAll(job: Job, backup: Backup): Promise<void> {
   await restoreAndStart(job, backup);
 }
 
-/** Returns whether the restored hosts are a majority of their list. The other hosts then join them. */
+/**
+ * Restores with the old settings, and returns whether the store serves. If so, the hosts that could
+ * not restore join it.
+ */
 async function maybeRestoreWithOldSettings(job: Job, backup: Backup): Promise<boolean> {
   const { site, operator } = job;
   const [list, otherList] = new Set(

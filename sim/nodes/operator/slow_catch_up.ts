@@ -1,5 +1,14 @@
-// A member catches up over a link of 1 Mbit/s while a client writes. It runs after the storm, so that
-// no fault explains a delay or an election.
+// I86: A member catches up over a link of 1 Mbit/s while a client writes. The leader keeps its
+// term, the writes succeed, and the member does not take its leader for dead. The procedure runs
+// after the storm, so that no fault explains a delay or an election.
+//
+// A violation:
+// 1. A member misses three megabytes, and restarts behind the slow link.
+// 2. The leader's heartbeats queue up behind the missed entries.
+// 3. The member's election timer expires, and it gives up its leader.
+//
+// Exceptions:
+// - Writes may fail while the majority needs that member, since they must wait for it.
 
 import { LIMITS } from "@raftkv/core";
 import { Failure } from "../clients/store_client.ts";
@@ -13,7 +22,7 @@ const BITS_PER_SECOND = 1_000_000;
 /** The longest text that fits in a value, between its quotes. */
 export const TEXT_BYTES_MAX = LIMITS.valueBytesMax - 2;
 
-/** The time that the procedure may take beyond that of others. */
+/** The time that this procedure may take in addition to the usual limit. */
 export const CATCH_UP_MS_MAX = 120_000;
 
 /** The client's writes take about a tenth of the link. */
@@ -26,7 +35,7 @@ const SLOWDOWN_MAX = 1.5;
 export interface Backlog {
   /** The number of missed values. */
   readonly count: number;
-  /** The size of each. */
+  /** The size of each value. */
   readonly textBytes: number;
   /** The form in which the leader still has them. */
   readonly form: "entries" | "snapshot";
@@ -34,7 +43,7 @@ export interface Backlog {
   readonly member: "spare" | "needed" | "new";
 }
 
-/** The procedure. */
+/** The procedure that lets a member catch up over a slow link. */
 export const SLOW_CATCH_UP: Procedure = {
   name: "slow-catch-up",
   what: "at the end, a member that has missed megabytes catches up at 1 Mbit/s",
@@ -88,7 +97,10 @@ export async function catchUpSlowly(job: Job, backlog: Backlog): Promise<number>
   return link.carriedBytes;
 }
 
-/** Restarts the members with a quota for the backlog, and with a log that keeps it or does not. */
+/**
+ * Restarts the members with a quota that fits the backlog. Their logs keep it as entries, or
+ * compact it.
+ */
 async function restartWithRoom(job: Job, { form }: Backlog): Promise<void> {
   const { site } = job;
   site.flags = {

@@ -1,4 +1,14 @@
-// docs/sizing.md#requests-in-flight. It runs after the storm, so that no fault explains a delay.
+// Checks docs/sizing.md#requests-in-flight. The procedure runs after the storm, so that no fault
+// explains a delay.
+//
+// I38: Clients that read long responses slowly do not hold up another client's read.
+//
+// I23: A slow reader gets the value that the key had when its request ran.
+//
+// A violation:
+// 1. Two clients request long responses, and stop reading them.
+// 2. Their responses use up the node's budget for requests in flight.
+// 3. A third client's read times out, which breaks I38.
 
 import { Failure, noResponse } from "../clients/store_client.ts";
 import type { Machine } from "../site/machine.ts";
@@ -7,10 +17,10 @@ import { type Job, orFailure, type Procedure } from "./operator.ts";
 
 const KEY = "slow/value";
 const VALUE = "x".repeat(200_000);
-/** A long response has the value so many times. */
+/** The number of copies of the value in a long response. */
 const COPIES = 20;
 
-/** The procedure. */
+/** The procedure that reads beside slow readers. */
 export const SLOW_READERS: Procedure = {
   name: "slow-readers",
   what: "at the end, clients read long responses slowly while another reads and writes their key",
@@ -22,7 +32,7 @@ export const SLOW_READERS: Procedure = {
     await job.retry("a large write", () => curl.put(KEY, VALUE));
     const bodies: ReadableStream<Uint8Array>[] = [];
     while (bodies.length < 2) bodies.push(await job.retry("a long read", () => begin(job, member)));
-    // Without the leader, only the other readers could delay it.
+    // A stale read needs no leader, so only the slow readers could delay it.
     const read = await orFailure(curl.request("GET", `/v1/kv/${KEY}?consistency=stale`));
     if (read instanceof Failure) {
       site.world.fail("majority", `Slow readers delay a read at ${member.name}: ${read.message}`);
@@ -45,7 +55,9 @@ async function begin(
   return response.ok ? response.body! : noResponse(await response.text());
 }
 
-/** Reads a body after a freeze and with pauses, and checks that it has the value of its start. */
+/**
+ * Reads a body late and with pauses, and checks that it holds the value from before the overwrite.
+ */
 async function finish(
   { site: { world }, dice }: Job,
   body: ReadableStream<Uint8Array>,

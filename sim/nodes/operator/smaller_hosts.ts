@@ -1,5 +1,13 @@
-// "A host that is too small" in docs/sizing.md. It ends a run, since it leaves a store that is larger than
-// the other procedures expect.
+// Follows "A host that is too small" in docs/sizing.md. It ends a run, since it leaves a store that
+// is larger than the other procedures expect.
+//
+// I54: A default quota below the store's size stops no write. A critical finding reports the small
+// hosts.
+//
+// A violation:
+// 1. A store holds 9 MB, and no quota is set.
+// 2. A member restarts with so little memory that its default quota is 8 MiB.
+// 3. The store refuses a small write with `quota_exceeded`.
 
 import { findingsOf } from "@raftkv/core/api/findings";
 import { Failure, noResponse } from "../clients/store_client.ts";
@@ -12,7 +20,7 @@ const SMALL_MEMORY_BYTES = 256 * 2 ** 20;
 /** Nine of these exceed that quota. */
 const VALUE = "x".repeat(1_000_000);
 
-/** The procedure. */
+/** The procedure that moves all members to hosts with less memory. */
 export const SMALLER_HOSTS: Procedure = {
   name: "smaller-hosts",
   what: "at the end, all members restart with too little memory for their store",
