@@ -1,19 +1,17 @@
-// Writes a node's memory, a message or a history as text. Equal meanings give equal texts, under
-// any renaming of the nodes.
+// Serializes a node's memory, a message or a history as canonical text. Two values that the
+// protocol cannot tell apart get the same text. The caller chooses how the nodes are renamed.
 
 import type { NodeId } from "@raftkv/core/raft";
 
-/** Writes a value. */
+/** The options of {@linkcode canonical}. */
 export interface Writing {
-  /** The nodes' names in the text. */
+  /** The name that each node gets in the text. */
   readonly rename: ReadonlyMap<string, NodeId>;
-  /** Clock of the node that is written: times are relative to it. */
+  /** The clock of the serialized node. Times are written relative to it. */
   readonly nowMs: number;
 }
 
-/**
- * Options of a node, its clocks, and values that follow from others: they distinguish no states.
- */
+/** The fields that distinguish no states: options, clocks, and values that follow from others. */
 const LEFT_OUT: ReadonlySet<string> = new Set([
   "timing",
   "windows",
@@ -22,12 +20,12 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
   "nowMs",
   "wallMs",
   "systemMs",
-  // How soon a campaign is repeated is left to chance: any time may come first.
+  // This only affects when a campaign is repeated, and the search tries every order of timers.
   "campaigns",
-  // Lease reads are off: what clocks do to them is the simulator's business.
+  // Lease reads are off. The simulator tests them under wrong clocks.
   "lease",
   "leaseUntilMs",
-  // Nor are leaders suspected early, or messages deferred: that only changes when things happen.
+  // Early suspicion and deferred messages are off too. They only change when things happen.
   "detector",
   "deferredUntilMs",
   "roundStartedMs",
@@ -47,7 +45,7 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
   "tickets",
 ]);
 
-/** Lists whose order has no meaning: they are sorted by names, which are renamed here. */
+/** The lists whose order has no meaning. They are sorted after the renaming. */
 const SETS: ReadonlySet<string> = new Set([
   "now",
   "held",
@@ -59,19 +57,19 @@ const SETS: ReadonlySet<string> = new Set([
   "candidates",
 ]);
 
-/** Moments: what counts is how long ago, up to where it makes no difference any more. */
+/** The fields that hold a point in time. Only its distance from now counts, up to `LONGS_MAX`. */
 const MOMENT =
   /^(?:heartbeatDue|leaderContact|electionDeadline|deadline|lastContact|\w*[sS]ince|sentAt)Ms$/;
 
 /**
- * The shortest election timeout of the explored nodes. Times are multiples of it: shorter ones only
- * count heartbeats, and no rule needs more than two of it.
+ * The shortest election timeout of the explored nodes. Times are rounded to multiples of it.
+ * Smaller differences only count heartbeats, and no rule looks further than two timeouts.
  */
 export const LONG_MS = 1_000;
 
 const LONGS_MAX = 3;
 
-/** Writes a value. */
+/** Returns the canonical text of a value. */
 export function canonical(value: unknown, writing: Writing): string {
   return write(value, "", writing);
 }

@@ -1,6 +1,6 @@
-// The explored cluster: three nodes and the messages that were ever sent. A message stays on its
-// way for ever, so it may arrive soon, late, never, or again: loss, delay, reordering, duplication
-// and replay are all there without an event of their own.
+// The explored cluster: three nodes, and every message that was ever sent. A message stays in the
+// network for ever, so it may arrive soon, late, never or again. That covers loss, delay,
+// reordering, duplication and replay without events of their own.
 
 import type { Term } from "@raftkv/core/raft";
 import { type Event, type EventKind, packEvent } from "./event.ts";
@@ -13,7 +13,7 @@ import { checkPair } from "./rules.ts";
 
 /** Bounds of the search. */
 export interface Bounds {
-  /** Terms after the last of the start. */
+  /** The number of terms beyond the highest one of the initial state. */
   readonly terms: number;
   /** Commands that clients propose. */
   readonly entries: number;
@@ -23,17 +23,17 @@ export interface Bounds {
   readonly reads: number;
 }
 
-/** Used part of the bounds. */
+/** The number of proposals, crashes and reads on the path to a state. */
 export type Used = Pick<Bounds, "entries" | "crashes" | "reads">;
 
-/** Bound that each kind of event uses. */
+/** The bound that each kind of event counts against. */
 const COUNTERS: Readonly<Partial<Record<EventKind, keyof Used>>> = {
   propose: "entries",
   read: "reads",
   crash: "crashes",
 };
 
-/** A state of the cluster, in numbers. */
+/** A state of the cluster. Each part is the id of an interned value. */
 export interface State {
   /** The states of the three nodes. */
   readonly locals: readonly number[];
@@ -45,7 +45,7 @@ export interface State {
   readonly messages: readonly number[];
 }
 
-/** Changes by an event. */
+/** The difference that one event makes to a state. */
 export interface Change extends Omit<State, "locals" | "messages"> {
   /** The event, packed. */
   readonly event: number;
@@ -55,11 +55,11 @@ export interface Change extends Omit<State, "locals" | "messages"> {
   readonly local: number;
   /** New messages in the network, in ascending order. */
   readonly added: readonly number[];
-  /** Marks that it reached. */
+  /** The coverage marks that the event reaches. */
   readonly marks: readonly Mark[];
 }
 
-/** The tables behind the numbers, and the step from one state to the next. */
+/** Interns the parts of states, and computes the successors of a state. */
 export class ClusterModel {
   readonly bounds: Bounds;
   readonly messages: Messages = new Messages();
@@ -76,7 +76,7 @@ export class ClusterModel {
     this.locals = new NodeStates(this.messages, () => this.#termMax);
   }
 
-  /** Begins to count from here: the same state, with nothing used up. */
+  /** Makes a state the start of the search. Returns it with none of the bounds used. */
   bound(state: State): State {
     const terms = state.locals.map((local) => this.locals.at(local).view.term);
     this.#termMax = Math.max(...terms) + this.bounds.terms as Term;
@@ -84,7 +84,7 @@ export class ClusterModel {
     return { ...state, used: this.#usedOf({ entries: 0, crashes: 0, reads: 0 }) };
   }
 
-  /** Three new nodes. */
+  /** Returns the state of three new nodes. */
   fresh(): State {
     return {
       locals: NODES.map((_, node) => this.locals.fresh(node)),
@@ -95,9 +95,9 @@ export class ClusterModel {
   }
 
   /**
-   * All that may happen in a state: each change that is within the bounds.
+   * Visits each change of a state that is within the bounds.
    *
-   * @param visit Called with each; what it is given does not outlive the call.
+   * @param visit Called with each change, which is valid only during the call.
    * @throws {RuleBroken} if a rule is broken
    */
   changes(state: State, visit: (change: Change) => void): void {
@@ -122,7 +122,7 @@ export class ClusterModel {
       if (used.reads < this.bounds.reads) happens("read", this.historyOf(state).committed.length);
     }
   }
-  /** The state after a change. */
+  /** Returns the state after a change. */
   apply(state: State, { added, history, local, node, used }: Change): State {
     return {
       locals: state.locals.with(node, local),
@@ -134,17 +134,17 @@ export class ClusterModel {
     };
   }
 
-  /** Facts that no crash erases, up to this state. */
+  /** Returns the leaders, votes and committed entries up to a state. */
   historyOf(state: State): History {
     return this.#histories.kept[state.history] as History;
   }
 
-  /** A node of a state. */
+  /** Returns the state of one node. */
   localOf(state: State, node: number): Local {
     return this.locals.at(state.locals[node] as number);
   }
 
-  /** Adds the fingerprints of all parts of a state up. */
+  /** Returns the sum of the fingerprints of all parts of a state. */
   sumOf(state: State): Uint32Array {
     const sum = new Uint32Array(LANES);
     for (const id of state.locals) add(sum, this.locals.lanes, id);
@@ -154,7 +154,7 @@ export class ClusterModel {
     return sum;
   }
 
-  /** Turns the sum of a state into that of the state after a change, in `sum`. */
+  /** Updates `sum` in place, from that of a state to that of the state after a change. */
   move(sum: Uint32Array, state: State, change: Change): void {
     subtract(sum, this.locals.lanes, state.locals[change.node] as number);
     add(sum, this.locals.lanes, change.local);
@@ -170,7 +170,7 @@ export class ClusterModel {
   }
 
   /**
-   * The change that one event makes; null if it makes none.
+   * Returns the change that one event makes, or null if it makes none.
    *
    * @throws {RuleBroken} if a rule is broken
    */

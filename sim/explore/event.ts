@@ -1,5 +1,5 @@
-// Possible next events of the explored cluster, each as one small number: millions of them are kept
-// to reconstruct the path to a state.
+// The events of the explored cluster. Each packs into one small number, because the search keeps
+// millions of them to reconstruct the path to a state.
 
 /** The kinds of events. */
 export const KINDS = [
@@ -21,11 +21,11 @@ export interface Event {
   readonly node: number;
   readonly kind: EventKind;
   /**
-   * The message, the command, or how much is known to be committed when a read begins; 1 for a
-   * crash after which the batch on its way is found. Below 2^25.
+   * The id of the message, the number of the command, or the number of committed entries when a
+   * read begins. For a crash, it is 1 if the batch in flight survives. It is below 2^25.
    */
   readonly argument: number;
-  /** Whether the disk finishes at once what it is given by this. */
+  /** Whether the disk at once finishes the writes that this event causes. */
   readonly keepsUp: boolean;
 }
 

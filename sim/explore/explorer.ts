@@ -1,5 +1,5 @@
-// Searches all that may happen to a small cluster, breadth first: every state that so many events
-// can lead to is visited, and the rules are checked on the way to it.
+// Searches the states of a small cluster breadth first. It visits every state that a given number
+// of events can reach, and checks the rules at each event.
 
 import { RuleBroken } from "./rule_broken.ts";
 import { LANES } from "./fingerprint.ts";
@@ -10,11 +10,14 @@ import { type Bounds, type Change, ClusterModel, type State } from "./cluster_mo
 
 /** Options of a search. */
 export interface ExploreOptions extends Bounds {
-  /** Initial states. */
+  /** The name of the initial state. */
   readonly start: StartName;
-  /** Events after which to stop; Infinity to go on until nothing is new. */
+  /**
+   * The number of events after which the search stops. With Infinity, it runs until no state is
+   * new.
+   */
   readonly depth: number;
-  /** Distinct states after which to stop, between two depths or within one. */
+  /** The number of distinct states after which the search stops, even within a depth. */
   readonly states: number;
   /** Called after each depth that is complete. */
   readonly onDepth?: (report: ExploreReport) => void;
@@ -22,13 +25,13 @@ export interface ExploreOptions extends Bounds {
 
 /** Result of a search. */
 export interface ExploreReport {
-  /** Every state that this many events lead to was visited. */
+  /** The number of events up to which the search has visited every state. */
   readonly depth: number;
   /** Distinct states, up to the names of the nodes. */
   readonly states: number;
   /** Distinct states that were found at the last depth, complete or not. */
   readonly frontier: number;
-  /** Changes from state to state, each within the bounds. */
+  /** The number of transitions that the search has followed. */
   readonly steps: number;
   /** Distinct states of single nodes. */
   readonly nodeStates: number;
@@ -38,13 +41,13 @@ export interface ExploreReport {
   readonly coreSteps: number;
   /** Number of states that were first reached by an event with a mark. */
   readonly marks: ReadonlyMap<Mark, number>;
-  /** Whether nothing within the bounds was left to visit. */
+  /** Whether the search has visited every state within the bounds. */
   readonly isExhausted: boolean;
   /** The rule that was broken, and the events that lead there; null if none was. */
   readonly violation: Violation | null;
 }
 
-/** A broken rule and the way to it. */
+/** A broken rule, and the events that lead to it. */
 export interface Violation {
   /** Broken rule. */
   readonly error: RuleBroken;
@@ -65,7 +68,7 @@ export class Explorer {
   readonly #marks = new Map<Mark, number>();
   #steps = 0;
 
-  /** Makes the start. */
+  /** Builds the initial state. */
   constructor(options: ExploreOptions) {
     this.#options = options;
     this.#world = new ClusterModel(options);
@@ -128,7 +131,10 @@ export class Explorer {
     return this.#isNew(this.#sum);
   }
 
-  /** Returns the smallest of the sums under each renaming of the nodes: it represents them all. */
+  /**
+   * Marks a state as visited, and returns whether it was new. The smallest of its sums under all
+   * renamings of the nodes identifies it.
+   */
   #isNew(sum: Uint32Array): boolean {
     let high = sum[0] as number;
     let low = sum[1] as number;
@@ -185,9 +191,9 @@ class Visited {
     return this.#size;
   }
 
-  /** Adds one; returns whether it was not there. */
+  /** Adds a fingerprint, and returns whether it was new. */
   add(high: number, low: number): boolean {
-    // The one fingerprint that means "empty" is taken for its neighbour.
+    // Zero marks an empty slot, so the fingerprint 0 is stored as 1.
     if (!insert(this.#keys, high, high === 0 && low === 0 ? 1 : low)) return false;
     if (++this.#size * 3 > this.#keys.length) this.#grow();
     return true;

@@ -1,9 +1,11 @@
-// Fingerprints of 64 bits that are equal under every renaming of the three nodes: one number for
-// each renaming, added up over the parts of a state. The smallest sum represents the state.
+// Computes 64-bit fingerprints that do not depend on the names of the three nodes. Each part of a
+// state has one hash for each renaming. The hashes are summed over the parts, and the smallest sum
+// identifies the state.
 //
-// One rule does mind: of two pre-candidates that ask each other, the one whose id comes later steps
-// back. That it goes on instead is left out where a renamed state stands for it, and costs nothing:
-// it is then as if the other had never asked, which is looked at in any case.
+// One rule of the protocol does depend on names: of two pre-candidates that ask each other, the one
+// with the greater id gives up. Merging renamed states may leave out the case in which that node
+// goes on. No state is missed by that, because it also goes on if the other's request never
+// arrives.
 
 import type { NodeId } from "@raftkv/core/raft";
 import { canonical } from "./canonical.ts";
@@ -11,7 +13,7 @@ import { canonical } from "./canonical.ts";
 /** The three nodes. */
 export const NODES: readonly NodeId[] = ["n1", "n2", "n3"] as NodeId[];
 
-/** Each way to name them. */
+/** The six permutations of their names. */
 const RENAMINGS: readonly ReadonlyMap<string, NodeId>[] = [
   [0, 1, 2],
   [0, 2, 1],
@@ -23,13 +25,13 @@ const RENAMINGS: readonly ReadonlyMap<string, NodeId>[] = [
   new Map(NODES.map((id, at) => [id as string, NODES[order[at] as number] as NodeId]))
 );
 
-/** The names as they are. */
+/** The renaming that changes nothing. */
 const AS_NAMED: ReadonlyMap<string, NodeId> = RENAMINGS[0] as ReadonlyMap<string, NodeId>;
 
-/** Two halves of 32 bits for each way to name the nodes. */
+/** The number of 32-bit words in a fingerprint: two for each renaming. */
 export const LANES: number = 2 * RENAMINGS.length;
 
-/** Two hashes of a text that have nothing to do with each other. */
+/** Writes two 32-bit hashes of a text into `lanes`. */
 function hashInto(lanes: Uint32Array, at: number, text: string): void {
   let one = 0xdeadbeef;
   let two = 0x41c6ce57;
@@ -44,14 +46,14 @@ function hashInto(lanes: Uint32Array, at: number, text: string): void {
   lanes[at + 1] = two;
 }
 
-/** A content, and the clock to which its times are relative. */
+/** A value, and the clock to which its times are relative. */
 export interface Content {
   readonly value: unknown;
-  /** The clock; 0 where there are no moments. */
+  /** The clock, or 0 if the value holds no times. */
   readonly nowMs: number;
 }
 
-/** Gives each content a number and a fingerprint, so that millions of states compare by numbers. */
+/** Gives each distinct value an id and a fingerprint, so that states can be compared by numbers. */
 export class Interner<Value> {
   /** Values by number. */
   readonly kept: Value[] = [];
@@ -63,7 +65,7 @@ export class Interner<Value> {
     return this.#lanes;
   }
 
-  /** The number of a content; `keep` makes what is kept if the content is new. */
+  /** Returns the id of a content. If the content is new, `keep` makes the value to store. */
   idOf(content: Content, keep: () => Value): number {
     const text = canonical(content.value, { rename: AS_NAMED, nowMs: content.nowMs });
     const known = this.#ids.get(text);

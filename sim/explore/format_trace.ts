@@ -1,4 +1,4 @@
-// A way through the explored states, told so that a person can follow it.
+// Formats a path through the explored states, so that a person can follow it.
 
 import { describeMessage } from "../observe/describe_message.ts";
 import { type Event, unpackEvent } from "./event.ts";

@@ -1,4 +1,5 @@
-// Initial states of a search: a new cluster, and others that are many events away from it.
+// The initial states of a search: a new cluster, and states that lie too many events away from it
+// for a search to reach.
 
 import type { EventKind } from "./event.ts";
 import { NODES } from "./fingerprint.ts";
@@ -16,7 +17,7 @@ export const INITIAL_STATES: Readonly<Record<StartName, string>> = {
   back: "as torn; then n1 came to lead again, with n3: figure 8 after the election of (c)",
 };
 
-/** Leads a new cluster to a start. */
+/** Returns an initial state, which a script of events makes from a new cluster. */
 export function startOf(world: ClusterModel, name: StartName): State {
   const stage = new Stage(world);
   if (name !== "new") lead(stage);
@@ -34,7 +35,7 @@ function lead(stage: Stage): void {
 function tear(stage: Stage): void {
   stage.do(0, "propose", 1);
   stage.lose();
-  // n3 must lose sight of n1 to vote for another.
+  // n3 votes for another node only after its timer has ended its trust in n1.
   stage.do(2, "timer");
   stage.elect(1, [2]);
 }
@@ -49,7 +50,7 @@ function comeBack(stage: Stage): void {
   stage.elect(0, [2]);
 }
 
-/** Plays a script, disks keeping up. */
+/** Plays a script of events. The disks finish every write at once. */
 class Stage {
   state: State;
   readonly #world: ClusterModel;
@@ -59,7 +60,7 @@ class Stage {
     this.state = world.fresh();
   }
 
-  /** One event, if it changes anything. */
+  /** Applies one event, and returns whether it changed the state. */
   do(node: number, kind: EventKind, argument = 0): boolean {
     const change = this.#world.changeBy(this.state, { node, kind, argument, keepsUp: true });
     if (change !== null) this.state = this.#world.apply(this.state, change);
@@ -71,13 +72,16 @@ class Stage {
     this.state = { ...this.state, messages: [] };
   }
 
-  /** Makes a node lead by the votes of these nodes, which only answer. */
+  /** Elects a node with the votes of these nodes. Their own requests are not delivered. */
   elect(node: number, voters: readonly number[]): void {
     this.do(node, "timer");
     while (this.#world.localOf(this.state, node).view.role !== "leader") this.deliver(node, voters);
   }
 
-  /** Everything between a node and these; returns whether any of it was news. */
+  /**
+   * Delivers a node's messages to the others, and their responses. Returns whether the state
+   * changed.
+   */
   deliver(node: number, others: readonly number[]): boolean {
     const isBetween = (from: number, to: number) => from === node && others.includes(to);
     const arrives = (id: number) => {

@@ -1,10 +1,10 @@
-// Every message that was ever sent.
+// Interns every message that a node has sent in any explored state.
 
 import type { NodeId, RaftMessage, Term } from "@raftkv/core/raft";
 import type { Sent } from "./model_node.ts";
 import { Interner, NODES } from "./fingerprint.ts";
 
-/** A message with both its ends. */
+/** A message with its sender and its receiver. */
 export interface Message {
   /** Sender. */
   readonly from: NodeId;
@@ -27,12 +27,15 @@ export class Messages {
     return this.#known.lanes;
   }
 
-  /** A message by its number. */
+  /** Returns the message with this id. */
   at(id: number): Message {
     return this.#known.kept[id] as Message;
   }
 
-  /** The numbers of what a node has sent, leaving out what asks for a term after `termMax`. */
+  /**
+   * Interns the messages that a node has sent, and returns their ids. It drops those of a term
+   * after `termMax`.
+   */
   addAll(
     from: NodeId,
     { sent, termMax }: { readonly sent: readonly Sent[]; readonly termMax: Term },

@@ -37,13 +37,13 @@ export const EMPTY_DISK: Disk = {
 /** Inputs of a node. */
 export type Input =
   | { readonly kind: "message"; readonly from: NodeId; readonly message: RaftMessage }
-  /** Its timer ends: a leader sends heartbeats, other nodes campaign. */
+  /** Its timer expires: a leader sends heartbeats, and other nodes campaign. */
   | { readonly kind: "timer" }
   /** It receives nothing for longer than any timeout. */
   | { readonly kind: "silence" }
   /** A client proposes the command with this number. */
   | { readonly kind: "propose"; readonly command: number }
-  /** A client asks for a read, at a moment when so many entries are known to be committed. */
+  /** A client asks for a read while this number of entries is committed. */
   | { readonly kind: "read"; readonly committed: number }
   /** The disk finishes the batch. */
   | { readonly kind: "persisted" };
@@ -54,8 +54,8 @@ export interface Sent extends Envelope<RaftMessage> {
 }
 
 /**
- * Heartbeats cost next to no time and timeouts much, so that no way the search can go adds up
- * enough heartbeats for a timeout: states then need not be told apart by how many there were.
+ * The timing of the nodes. The heartbeat is so short that no path adds up to a timeout by
+ * heartbeats. So states need not differ by the number of heartbeats.
  */
 const TIMING: RaftTiming = {
   heartbeatMs: 1,
@@ -67,7 +67,7 @@ const CONFIGURATION: Configuration = configurationOf(
   NODES.map((id) => ({ id, url: `sim://${id}` })),
 );
 
-/** A node that was just started. */
+/** One running node, with its disk and its clock. */
 export class ModelNode {
   readonly id: NodeId;
   readonly node: RaftNode<number>;
@@ -87,9 +87,9 @@ export class ModelNode {
       initialConfiguration: CONFIGURATION,
       recovered: { ...disk, snapshot: null, base: POSITION_ZERO, entries: [...disk.entries] },
       timing: TIMING,
-      // One entry a message: logs are compared and mended bit by bit.
+      // Each append carries one entry, so that logs are compared and repaired entry by entry.
       windows: { ...DEFAULT_FLOW_CONTROL, appendBytesMax: 1 },
-      // All draw the same: who comes first is the explorer's choice, not that of chance.
+      // All nodes draw the same timeout. The explorer chooses whose timer expires first.
       random: () => 0,
       now: { monotonicMs: 0, wallMs: 0 },
     });
@@ -111,16 +111,16 @@ export class ModelNode {
     return this.#nowMs;
   }
 
-  /** Everything that distinguishes it from another. */
+  /** Returns all that distinguishes this state of the node from another. */
   toJSON(): Record<string, unknown> {
     const { batch, disk, id, node } = this;
     return { id, node, disk, batch, after: this.#after };
   }
 
   /**
-   * Takes an input.
+   * Gives the node an input.
    *
-   * @param keepsUp Whether the disk finishes at once what the input gives it to do.
+   * @param keepsUp Whether the disk at once finishes the writes that the input causes.
    */
   take(input: Input, keepsUp: boolean): void {
     this.#apply(input);
@@ -131,7 +131,7 @@ export class ModelNode {
     }
   }
 
-  /** Messages since the last call, and the reads that were found safe. */
+  /** Returns the messages that were sent and the reads that were granted since the last call. */
   takeOutput(): { readonly sent: readonly Sent[]; readonly grants: readonly ReadState<number>[] } {
     const output = { sent: this.#sent, grants: this.#grants };
     this.#sent = [];
@@ -159,8 +159,8 @@ export class ModelNode {
 
   #tick(nowMs: number): void {
     this.#nowMs = nowMs;
-    // The wall clock does not move: entries that differ by their time alone are equal to the
-    // protocol.
+    // The wall clock stands still, because the protocol treats entries alike whatever their time
+    // is.
     this.node.tick({ monotonicMs: nowMs, wallMs: 0 });
   }
 
@@ -192,7 +192,7 @@ export class ModelNode {
   }
 }
 
-/** The disk once a batch has reached it. */
+/** Returns the disk as it is after a batch. */
 export function diskAfter(disk: Disk, batch: PersistBatch): Disk {
   const first = batch.entries[0];
   return {

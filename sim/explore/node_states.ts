@@ -1,6 +1,6 @@
-// Every state that a single node was seen in, and what each input makes of it. A step of the
-// cluster concerns one node; so the core runs once for each pair of node state and input, however
-// many cluster states they occur in.
+// Interns the states of single nodes, and caches the outcome of each input in each state. An event
+// concerns only one node. So the core runs once for each pair of node state and input, however many
+// states of the cluster contain that pair.
 
 import type { NodeId, Term } from "@raftkv/core/raft";
 import { type Disk, diskAfter, EMPTY_DISK, type Input, ModelNode } from "./model_node.ts";
@@ -18,7 +18,7 @@ type Origin =
 
 /** A state of one node. */
 export interface Local {
-  /** View for the rules. */
+  /** The part of the state that the rules read. */
   readonly view: View;
   /** Whether a batch is being written. */
   readonly isWriting: boolean;
@@ -27,14 +27,14 @@ export interface Local {
   readonly outcomes: Map<number, readonly Step[]>;
 }
 
-/** A vote that left its voter. */
+/** A vote that a node has sent. */
 export interface Vote {
   readonly voter: NodeId;
   readonly term: Term;
   readonly candidate: NodeId;
 }
 
-/** Marks that a search must reach, or it has covered too little. */
+/** The coverage marks. A search that misses one has covered too little. */
 export type Mark =
   | "a node is elected"
   | "entries are cut from a log"
@@ -50,17 +50,17 @@ export interface Step {
   readonly to: number;
   /** Messages that it sends. */
   readonly added: readonly number[];
-  /** The votes among it. */
+  /** The votes among those messages. */
   readonly votes: readonly Vote[];
-  /** Whether it leads in a term in which it did not before. */
+  /** Whether the node has just become the leader of its term. */
   readonly isElected: boolean;
-  /** Whether its log, disk, commit index or what it believes of others has changed. */
+  /** Whether its log, its disk, its commit index or a match index has changed. */
   readonly isNews: boolean;
-  /** Marks that it reached. */
+  /** The coverage marks that the event reaches. */
   readonly marks: readonly Mark[];
 }
 
-/** Nothing that changes anything. */
+/** The outcomes of an event that changes nothing. */
 const NO_STEPS: readonly Step[] = [];
 
 /** All states of single nodes. */
@@ -68,7 +68,7 @@ export class NodeStates {
   readonly #states = new Interner<Local>();
   readonly #messages: Messages;
   readonly #termMax: () => Term;
-  /** Number of steps of the core whose outcome was not known. */
+  /** The number of inputs whose outcome was not cached. */
   coreSteps = 0;
 
   /** @param termMax Messages that ask for a later term are not sent. */
@@ -86,17 +86,17 @@ export class NodeStates {
     return this.#states.lanes;
   }
 
-  /** Forgets what was found out about events. */
+  /** Clears the cached outcomes. */
   forgetOutcomes(): void {
     for (const { outcomes } of this.#states.kept) outcomes.clear();
   }
 
-  /** A state by its number. */
+  /** Returns the state with this id. */
   at(id: number): Local {
     return this.#states.kept[id] as Local;
   }
 
-  /** The state of a new node. */
+  /** Returns the id of the state of a new node. */
   fresh(node: number): number {
     return this.#started(NODES[node] as NodeId, EMPTY_DISK);
   }
@@ -197,7 +197,7 @@ export class NodeStates {
     }));
   }
 
-  /** Makes a node in this state, by going the way that first led there. */
+  /** Builds a node in this state, by replaying the events that first led to it. */
   #replay(id: number): ModelNode {
     const events: Event[] = [];
     for (let at = id;;) {

@@ -9,16 +9,14 @@ export class RuleBroken extends Error {
   /** The event, packed. */
   readonly event: number;
 
-  /**
-   * Blames an event for breaking a rule, be it the explorer's or one that the core keeps itself.
-   */
+  /** Wraps a violation that the explorer or the core itself has found at an event. */
   constructor(event: number, violation: InvariantViolation) {
     super(violation.message, { cause: violation });
     this.event = event;
   }
 }
 
-/** Does something that an event causes; if that breaks a rule, the event is to blame. */
+/** Runs the work of an event, and turns a violated invariant into a {@linkcode RuleBroken}. */
 export function withEvent<T>(event: number, work: () => T): T {
   try {
     return work();

@@ -1,12 +1,30 @@
-// The safety rules of Raft as the explorer checks them: of a node's messages, of its steps, and of
-// two nodes side by side. Rules that need the past are in `history.ts`.
+// The safety rules that the explorer checks on a node's messages, on its steps, and on pairs of
+// nodes. The rules that need the past are in `history.ts`.
+//
+// - I2, I3, I19: A vote, a term or an acknowledged entry is durable before a message shows it.
+//   Terms never decrease, and a durable vote never changes within its term.
+// - I4, I5: A leader only appends. Logs that share an entry are equal up to it.
+// - I11: The commit index of a running node never decreases, and stays within the log.
+// - I15: A follower's disk holds the entries up to the leader's match index for it.
+// - I24: A read sees all that was committed when it began.
+//
+// A violation:
+// 1. A follower receives an entry, and its disk lags.
+// 2. It acknowledges the entry at once, which breaks I19.
+// 3. The leader counts an entry that is not on the follower's disk, which breaks I15.
+//
+// Exceptions:
+// - A pre-vote request and a granted pre-vote only propose their term, so it need not be durable.
+// - A vote need not be on a disk that already holds a later term.
+// - A match index is not checked once the follower's disk holds a later term than the leader's. A
+//   later leader may have replaced the entries.
 
 import { invariant } from "@raftkv/core";
 import type { Entry, RaftMessage, ReadState } from "@raftkv/core/raft";
 import type { Sent } from "./model_node.ts";
 import { isSameEntry, type View } from "./view.ts";
 
-/** Nothing leaves a node that promises what its disk does not hold. */
+/** Checks that a message promises only what its sender's disk holds. */
 export function checkSent(from: View, sent: Sent): void {
   const { disk: { hardState, entries }, message, to } = sent;
   const detail = () => ({ from: from.id, to, message, hardState, durable: entries.length });
@@ -34,13 +52,13 @@ export function voteIn(from: View, { message, to }: Sent): Sent["to"] | null {
   return message.type === "vote_response" && message.granted ? to : null;
 }
 
-/** The term of a pre-vote is a question: no node has entered it. */
+/** Whether a message only proposes its term, as a pre-vote does. */
 function isQuestion(message: RaftMessage): boolean {
   return message.type === "pre_vote_request" ||
     (message.type === "pre_vote_response" && message.granted);
 }
 
-/** One step of one run of a node. */
+/** Checks one step of a running node. */
 export function checkStep(before: View, after: View): void {
   const detail = () => ({ before, after });
   invariant(after.term >= before.term, "I3 terms never go back", detail);
@@ -65,7 +83,7 @@ export function checkStep(before: View, after: View): void {
   );
 }
 
-/** A read is safe at an index only if that covers all that was committed when it began. */
+/** Checks that the index of a read covers all that was committed when the read began. */
 export function checkGrant({ token, index }: Pick<ReadState<number>, "token" | "index">): void {
   invariant(
     index >= token,
@@ -74,7 +92,7 @@ export function checkGrant({ token, index }: Pick<ReadState<number>, "token" | "
   );
 }
 
-/** Two nodes at one moment. */
+/** Checks the logs and the match indexes of two nodes in one state. */
 export function checkPair(a: View, b: View): void {
   checkLogsMatch(a, b);
   checkMatch(a, b);
@@ -96,9 +114,7 @@ function checkLogsMatch(a: View, b: View): void {
   }
 }
 
-/**
- * Match indexes of a leader are on the follower's disk, until a later leader replaces the entries.
- */
+/** Checks that a follower's disk holds the entries up to the leader's match index. */
 function checkMatch(leader: View, follower: View): void {
   const match = leader.matches.get(follower.id) ?? 0;
   if (match === 0 || follower.hardState.term > leader.term) return;

@@ -4,7 +4,7 @@ import { bytesEqual } from "@raftkv/core/bytes";
 import type { Entry, HardState, LogIndex, NodeId, Role, Term } from "@raftkv/core/raft";
 import type { ModelNode } from "./model_node.ts";
 
-/** A node in the eyes of the rules. */
+/** The part of a node's state that the rules read. */
 export interface View {
   /** The node. */
   readonly id: NodeId;
@@ -30,7 +30,7 @@ interface Memory {
   };
 }
 
-/** Looks at a node. */
+/** Returns the view of a node. */
 export function viewOf({ disk, id, node }: ModelNode): View {
   const { log, role } = node.toJSON() as unknown as Memory;
   return {
@@ -45,7 +45,7 @@ export function viewOf({ disk, id, node }: ModelNode): View {
   };
 }
 
-/** Whether two entries are one. */
+/** Whether two entries have the same index, term, kind and payload. */
 export function isSameEntry(a: Entry, b: Entry): boolean {
   return a.index === b.index && a.term === b.term && a.kind === b.kind &&
     bytesEqual(a.payload, b.payload);
