@@ -1,5 +1,13 @@
-// A sum that every transaction keeps: amounts move between keys, so a read of all keys at once must
-// find the total unchanged.
+// I30: Transactions are atomic. The transactions of this check move amounts between the keys of a
+// range, so a read of the whole range must find the same total.
+//
+// A violation:
+// 1. A transaction moves 10 from key A to key B.
+// 2. A read sees A after the transaction, and B before it.
+// 3. The sum is 10 too low.
+//
+// Exceptions:
+// - A read that reaches its limit is not checked, since it may not cover the whole range.
 
 import { keyFromBytes, type KeyRange, type KvRecord } from "@raftkv/core/kv";
 import { describeOperation } from "./describe.ts";
@@ -8,7 +16,7 @@ import type { KvOperation } from "./kv_operation.ts";
 
 /** Keys whose integers always have the same sum. */
 export interface ConservedTotal extends KeyRange {
-  /** That sum. */
+  /** The sum of the integers. */
   readonly total: bigint;
 }
 

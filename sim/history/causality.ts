@@ -1,6 +1,12 @@
-// No client sees an effect before its request. An entry of the log was added after its own request
-// and after those of all entries before it, so no answer, read or watch can show it earlier. This
-// holds also for requests of unknown outcome, which the order of the answers does not include.
+// I21, I27: No client sees an effect before it was requested. An entry joins the log after its own
+// request, and after the requests of all entries before it. So no response, read or watch can show
+// it earlier. This also covers requests of unknown outcome, which have no response to order them
+// by.
+//
+// A violation:
+// 1. A read returns revision 8.
+// 2. Afterwards, a client sends a write.
+// 3. The log shows that this write created revision 8.
 
 import { describeOperation, describeRequest } from "./describe.ts";
 import { type Finding, HISTORY_RULES } from "./finding.ts";
@@ -19,13 +25,13 @@ export interface LogPlace {
   readonly compactRevision: number;
 }
 
-/** A place that cannot have been there before a request was made. */
+/** A place in the log, and the request before which it cannot have existed. */
 interface Bound extends LogPlace {
-  /** That request: the last that was made among all up to here; null if there is none. */
+  /** The latest request among those of all entries up to here, or null if there is none. */
   readonly request: KvOperation | null;
 }
 
-/** Finds what was seen before it was asked for. `places` are those of the whole log, in order. */
+/** Finds effects that were seen before their request. `places` covers the whole log, in order. */
 export function checkCausality(
   history: readonly KvOperation[],
   places: readonly LogPlace[],
@@ -85,7 +91,10 @@ function boundsOf(history: readonly KvOperation[], places: readonly LogPlace[]):
 /** State before the first entry. */
 const BEGINNING = { revision: 1, compactRevision: 0 } as const;
 
-/** The first place after which a revision is at least so high, if it takes one: both only grow. */
+/**
+ * Returns the first place at which a revision has reached `least`, if that took an entry. Both
+ * revisions only grow, so the search is binary.
+ */
 function firstAt(
   bounds: readonly Bound[],
   which: "revision" | "compactRevision",

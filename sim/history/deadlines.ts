@@ -1,5 +1,17 @@
-// The promises of deadlines: none passes before the system clocks of a majority have reached it, and
-// each passes soon once the clocks are right. The replay shows that the keys of one write go together.
+// I52: No deadline passes before the system clocks of a majority have reached it. Each passes soon
+// once the clocks are right, and the date of the store returns to the true date. `replay.ts` checks
+// that the keys of one write expire together.
+//
+// A violation:
+// 1. A key is written with a deadline in one hour.
+// 2. Only the leader's clock jumps two hours ahead.
+// 3. The leader deletes the key.
+//
+// Exceptions:
+// - Lateness counts only from the time since which a quorum has run with right clocks, and may
+//   reach `LEASE_LATE_MS_MAX`.
+// - The date of the store may be off by `DATE_ERROR_MS_MAX`, and by any amount until shortly after
+//   the faults.
 
 import { type Finding, HISTORY_RULES } from "./finding.ts";
 import type { JournalEntry } from "./journal.ts";
@@ -42,5 +54,8 @@ export function checkDeadlines(
   return faults.map((evidence) => ({ rule: HISTORY_RULES.deadline, evidence, operations: [] }));
 }
 
-/** The age of a report, the drift that a leader lets pass and the trust in its timestamps, together. */
+/**
+ * The error that the store's date may have. It adds up the age of a clock report, the drift that a
+ * leader tolerates, and the time for which it trusts its own timestamps.
+ */
 const DATE_ERROR_MS_MAX = 8_000;

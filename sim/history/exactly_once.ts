@@ -1,5 +1,19 @@
-// Compares the answers to clients with the log. An acknowledged command is in the log with just
-// that answer, a failed one is not, and none takes effect twice or without a request.
+// Compares the responses to clients with the log.
+//
+// I20: An acknowledged command is in the log, with exactly that result.
+//
+// I21: No command takes effect without a request, or after a response that says it failed.
+//
+// I22: No command takes effect twice.
+//
+// A violation:
+// 1. A command is committed, and its response is lost.
+// 2. The client sends it again in the same session.
+// 3. The store applies it again, which breaks I22.
+//
+// Exceptions:
+// - A command may be in the log several times, or in spite of a failure. Entries that were refused,
+//   or recognized as repetitions, have no effect and do not count.
 
 import { describeOperation, describeRequest, describeResult } from "./describe.ts";
 import { type Finding, HISTORY_RULES } from "./finding.ts";
@@ -75,7 +89,7 @@ function checkFailed(operation: KvOperation, entries: readonly JournalEntry[]): 
   }];
 }
 
-/** A command with a session may be in the log more than once; it must act once. */
+/** Checks that a command takes effect once, although its retries may put it in the log again. */
 function checkOnce(operation: KvOperation, entries: readonly JournalEntry[]): Finding[] {
   const effects = entries.filter(isEffective);
   if (effects.length <= 1) return [];

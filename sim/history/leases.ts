@@ -1,8 +1,20 @@
-// The promises of leases: none ends before its time to live has passed since it was last granted or
-// renewed, each ends soon after that, and none is renewed once it has ended.
+// I28: A lease lives for its time to live after its last grant or renewal, and expires soon after
+// that. It is never renewed once it has ended.
 //
-// That it holds in the time of the log is for the replay to show. Here it is held against true
-// time, which only a simulator knows.
+// `replay.ts` checks this by the timestamps of the log. This file checks it against true time,
+// which only a simulator knows.
+//
+// A violation:
+// 1. A client renews a lease of ten seconds.
+// 2. The leader changes, and the new one counts from the grant instead of the renewal.
+// 3. The lease expires four seconds after the renewal.
+//
+// Exceptions:
+// - A lease may end early if the leaders' clocks have not kept the pace of true time.
+// - Lateness counts only from the time since which a quorum has run with right clocks, and may
+//   reach `LEASE_LATE_MS_MAX`.
+// - A revoked id may be renewed once it may belong to a new lease. Any atomic write can cause that,
+//   since its result does not say which ids its keys got.
 
 import type { OperationResult } from "@raftkv/core/kv";
 import { type Finding, HISTORY_RULES } from "./finding.ts";
@@ -14,7 +26,7 @@ import type { ModelStore } from "./model_store.ts";
 
 /** Relation of true time to the log. */
 export interface TrueTime {
-  /** When the leader took an entry in, in milliseconds of true time. */
+  /** Returns the true time at which the leader accepted an entry, in milliseconds. */
   readonly trueMsOf: (entry: JournalEntry) => number;
   /** Whether the leaders' clocks have kept the pace of true time: else leases may end early. */
   readonly clocksAreRight: boolean;
@@ -64,8 +76,7 @@ function leasesIn(results: readonly OperationResult[]): number[] {
 }
 
 /**
- * Finds leases that ended too early, or not in time, by true time: those that keys were put with
- * for themselves among them.
+ * Finds leases that ended too early or too late by true time, including those of keys with a `ttl`.
  */
 export function checkLeaseTimes(
   journal: readonly JournalEntry[],

@@ -1,6 +1,15 @@
-// The promises of locks: the holder of a lock has a token, the revision at which it took the lock,
-// and tokens only grow. A resource that refuses smaller tokens than it has seen is safe from a
-// holder that has lost the lock and does not know it.
+// I29: Fencing tokens only increase. The holder of a lock gets the revision at which it took the
+// lock as its token. No two holders get the same token, and no write passes with a smaller token
+// than an earlier write had. That protects a resource from a holder that has lost the lock without
+// knowing it.
+//
+// A violation:
+// 1. A takes the lock with token 5, pauses, and loses it.
+// 2. B takes the lock with token 9, and writes.
+// 3. A resumes, and its write with token 5 succeeds.
+//
+// Exceptions:
+// - Two acquisitions that overlap in time may get their tokens in either order.
 
 import type { Key } from "@raftkv/core/kv";
 import { type Finding, HISTORY_RULES } from "./finding.ts";
@@ -16,7 +25,7 @@ export interface LockHolding {
   readonly token: number;
   /** The operation that took it. */
   readonly operation: number;
-  /** When that was made. */
+  /** The start of that operation. */
   readonly invoked: Moment;
   /** When the holder learned of it. */
   readonly ended: Moment;
@@ -34,9 +43,7 @@ export interface FencedWrite {
   readonly operation: number;
 }
 
-/**
- * Finds tokens that do not grow, and writes let through with a token that was no longer the last.
- */
+/** Finds tokens that do not increase, and writes that succeeded with an outdated token. */
 export function checkLocks(
   holdings: readonly LockHolding[],
   writes: readonly FencedWrite[],

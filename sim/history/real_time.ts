@@ -1,5 +1,18 @@
-// The order of the log and of revisions keeps to real time: what ended before something else began
-// stands before it, whichever keys the two concern. Takes one walk over the moments.
+// I23: The order of the log and of revisions follows real time. An operation that ended before
+// another began comes first, whichever keys the two concern.
+//
+// I24, I25: A linearizable read sees every revision that was seen before it began. I25 is the same
+// rule for a read under a leader's lease.
+//
+// A violation:
+// 1. A is deposed without knowing it, and its successor acknowledges a write at revision 8.
+// 2. A client then reads at A.
+// 3. A responds with revision 7.
+//
+// Exceptions:
+// - A read that is not linearizable may return any revision.
+// - An atomic write whose check fails takes no new revision, and a transaction of etcd need not
+//   take one. Both may return the highest revision that was seen.
 
 import { describeOperation } from "./describe.ts";
 import { type Finding, HISTORY_RULES } from "./finding.ts";
@@ -16,11 +29,11 @@ export interface ObservedRevision {
 
 interface Floor {
   readonly value: number;
-  /** Client that set it; null if it was only seen. */
+  /** The operation that showed the value, or null if none did. */
   readonly by: KvOperation | null;
 }
 
-/** Finds the operations that stand before what had ended when they began. */
+/** Finds operations that are ordered before something that had ended when they began. */
 export function checkRealTime(
   history: readonly KvOperation[],
   observations: readonly ObservedRevision[] = [],

@@ -1,5 +1,12 @@
-// Applies the log again, entry by entry, to the reference store. It must give the same answers, and
-// a read at a revision must have returned the content at that revision.
+// Applies the log again, entry by entry, to a second implementation of the store. Each entry must
+// give the same result and the same audit record (I51). Each read must have returned the contents
+// at its revision (I24). The kind of a differing result decides which invariant is reported: I22,
+// I23, I26, I28, I30, I43 or I52.
+//
+// A violation:
+// 1. A transaction compares a key's version with 2, and the key has version 3.
+// 2. The store runs its writes all the same.
+// 3. The second implementation reports that the comparison fails.
 
 import type { CommandResult } from "@raftkv/core/kv";
 import type { LogPlace } from "./causality.ts";
@@ -11,15 +18,15 @@ import { ModelStore } from "./model_store.ts";
 
 /** Result of a replay. */
 export interface Replay {
-  /** The store after the last entry that gave its answer again. */
+  /** The model after the replay, which ends at the first difference. */
   readonly store: ModelStore;
   /** States of the store at each index of the log, up to there. */
   readonly places: readonly LogPlace[];
-  /** First difference: all that follows it says nothing. */
+  /** The first difference, if there is one. Later entries are not compared. */
   readonly findings: readonly Finding[];
 }
 
-/** Carries the journal out until an answer differs. */
+/** Applies the journal until a result differs. */
 export function replay(journal: readonly JournalEntry[]): Replay {
   const store = new ModelStore();
   const places: LogPlace[] = [];
@@ -72,7 +79,7 @@ export function checkReads(history: readonly KvOperation[], store: ModelStore): 
   return findings;
 }
 
-/** Returns the expected result of an entry. */
+/** The result that the model gives for an entry. */
 interface Expectation {
   readonly expected: CommandResult;
   /** Whether its time should have ended a lease first. */

@@ -1,6 +1,15 @@
-// The promises of watches. A watch delivers every later revision that changed a watched key, once,
-// in order and whole, with the value before. Bookmarks between them never pass an event. Where the
-// past was compacted, the watch says so and leaves no gap.
+// I27: A watch delivers every revision from its start on that changed a watched key. It delivers
+// each once, in order and whole, with the previous values. A bookmark never passes an undelivered
+// event. If the history was compacted, the watch says so instead of leaving a gap.
+//
+// A violation:
+// 1. A watched key changes at revision 6.
+// 2. The node sends a bookmark for revision 7 before the event of revision 6.
+// 3. A client that resumes from that bookmark never sees the change.
+//
+// Exceptions:
+// - A watch that was broken off need not have reached the last revision.
+// - The previous values in one revision are left out after the first MiB, to bound the message.
 
 import { LIMITS } from "@raftkv/core";
 import type { KeyRange, KvEvent } from "@raftkv/core/kv";
@@ -12,13 +21,13 @@ import type { ModelStore } from "./model_store.ts";
 
 /** One watch, over all connections and nodes on which its client followed it. */
 export interface WatchRecord extends KeyRange {
-  /** Names it. */
+  /** The name of the watch in findings. */
   readonly name: string;
   /** The first revision asked for. */
   readonly revision: number;
   /** Kinds of events. */
   readonly kinds: readonly KvEvent["kind"][];
-  /** All it was told, in the order of arrival. */
+  /** The messages that it received, in order. */
   readonly messages: readonly WatchedMessage[];
   /** Revision that it must have reached by its last message; null if it was broken off. */
   readonly endRevision: number | null;
@@ -50,7 +59,7 @@ export type WatchedMessage =
     }
   );
 
-/** Finds what a watch was not told, or told wrongly. */
+/** Finds the first event that a watch missed, or the first wrong message. */
 export function checkWatch(watch: WatchRecord, store: ModelStore): Finding[] {
   let next = watch.revision;
   for (const [place, message] of watch.messages.entries()) {

@@ -1,5 +1,11 @@
-// I13: every snapshot that a node writes loads, and gives the state that it was taken of. A run itself
-// loads only the few that a restart or a follower needs.
+// I13: Every snapshot that a node writes loads, and gives the state that it was taken of. The
+// checker loads each one, because a run itself loads only the few that a restart or a follower
+// needs.
+//
+// A violation:
+// 1. A state machine accepts a value of the largest allowed size.
+// 2. It writes a snapshot with that value.
+// 3. Its restorer has a lower limit, and refuses the snapshot.
 
 import { bytesEqual, concatBytes } from "@raftkv/core/bytes";
 import type { StateMachine } from "@raftkv/core/replica";
@@ -7,7 +13,10 @@ import type { Violation, WorkloadKind } from "./workload.ts";
 
 /** Loads the snapshots of one run. */
 export class SnapshotChecker<Result> {
-  /** The first snapshot that broke the rule. To throw would look like a failure of the disk. */
+  /**
+   * The first violation. It is not thrown, because the node would take that for a failure of its
+   * disk.
+   */
   violation: Violation | null = null;
   readonly #kind: WorkloadKind<Result>;
   /** The last snapshot that was loaded. Nodes often write the same one. */

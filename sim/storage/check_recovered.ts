@@ -1,5 +1,17 @@
-// I31, I32: a start finds on the disk what was durable before, and at most the one batch or
-// snapshot that was being written when the node ended.
+// I31: A start finds on the disk all that was durable, nothing that was never written, and no gap.
+//
+// I32: The recovered term and vote belong to the same moment as the recovered log.
+//
+// I57: A start finds no older record of the last applied entry than was durable.
+//
+// A violation:
+// 1. A node writes a batch with a new term and an entry of that term.
+// 2. The power fails during the write.
+// 3. The next start finds the entry, but the old term. That breaks I32.
+//
+// Exceptions:
+// - The one batch or snapshot that was being written may be there or not, but only as a whole.
+// - The record of the last applied entry may be missing, as on a full disk.
 
 import { invariant } from "@raftkv/core";
 import {
@@ -14,8 +26,8 @@ import {
 import type { SimulatedDisk } from "./disk.ts";
 
 /**
- * Records damage in the ledger, and restores entries that were found although the ledger has them
- * for lost: a batch of repairs may have reached the disk when the node ended.
+ * Records damage in the ledger. It also restores entries that the ledger has as lost but the start
+ * has found, since a batch of repairs may have reached the disk before the crash.
  */
 export function noteDamage(ledger: SimulatedDisk, recovered: DurableState): void {
   const { entries } = recovered;
@@ -28,7 +40,7 @@ export function noteDamage(ledger: SimulatedDisk, recovered: DurableState): void
 }
 
 /**
- * Brings the record of the last applied entry that a start found to the ledger. A full disk may have none.
+ * Copies the record of the last applied entry that a start has found to the ledger.
  *
  * @throws {InvariantViolation} if it is older than one that was durable
  */
@@ -49,15 +61,16 @@ export interface InFlightWrites {
   readonly writing: PersistBatch | null;
   /** The snapshot that was being installed. */
   readonly installing: SnapshotMeta | null;
-  /** Whether bits have turned over since the last start. */
+  /** Whether bits have flipped since the last start. */
   readonly isDamaged: boolean;
 }
 
 /**
- * Compares, and brings a snapshot that was installed after all to the ledger.
+ * Compares the recovered state with the ledger. If the snapshot in flight was installed, the ledger
+ * adopts it.
  *
- * @returns The batch, if it is on the disk after all
- * @throws {InvariantViolation} if anything is missing, or there that was never written
+ * @returns The batch in flight, if it has reached the disk
+ * @throws {InvariantViolation} if durable state is missing, or unwritten state is there
  */
 export function checkRecovered(
   ledger: SimulatedDisk,

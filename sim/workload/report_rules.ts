@@ -1,4 +1,18 @@
-// I53 and I54: the cluster keeps to the version and the quota that its members report.
+// I53: A version of the state begins only when all members report that they support it.
+//
+// I54: A full store takes no new key. The limit is the leader's own quota, or the largest quota
+// that the state has had in this term if that is lower.
+//
+// A violation:
+// 1. A and B are upgraded, while C still reports the old version.
+// 2. The leader raises the version of the state.
+// 3. C cannot apply the entries that follow. That breaks I53.
+//
+// Exceptions:
+// - Versions up to 2 are not checked. The first use of a feature begins version 2, without any
+//   report.
+// - I54 is not checked under a leader without a quota of its own. It may admit commands before it
+//   has applied the quotas of the others.
 
 import { invariant } from "@raftkv/core";
 import { type CommandResult, type KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
