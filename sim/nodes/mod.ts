@@ -1,6 +1,6 @@
 /**
  * The simulator of whole nodes: `startNode` and the real clients on virtual time, sockets and disks, with
- * faults and an operator. tests/README.md describes it.
+ * faults and an operator. tests/methods/whole-nodes.md describes it.
  *
  * @module
  */

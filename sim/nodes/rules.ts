@@ -2,7 +2,10 @@
 
 import { HISTORY_RULES } from "@raftkv/sim/history";
 
-/** The promises, with their numbers in tests/README.md. Those of sim/invariants hold as well. */
+/**
+ * The promises, with their numbers in tests/methods/invariants.md. Those of sim/invariants hold as
+ * well.
+ */
 export const RULES = {
   oneLeader: "I1 election safety",
   acknowledged: HISTORY_RULES.acknowledged,

@@ -1,7 +1,7 @@
 // The evidence for each guarantee of docs/guarantees.md: mutants that break it, and the checkers that find
 // them. tests/tools/guarantees_test.ts holds this table against the page and the mutants.
 
-/** An invariant of tests/README.md, or the test that the mutant names, where no random run gets that far. */
+/** An invariant of tests/methods/invariants.md, or the test that the mutant names, where no random run gets that far. */
 export type Checker = `I${number}` | "test";
 
 /** A checker, and the first words of a mutant that it finds. */

@@ -15,7 +15,7 @@ Deno.test("the table of guarantees has each bold name and each section of the pa
 
 Deno.test("each guarantee names mutants that its checkers must find", async () => {
   const mutants = Object.values(FAMILIES).flatMap(({ mutants }) => mutants);
-  const invariants = await sourceOf("tests/README.md");
+  const invariants = await sourceOf("tests/methods/invariants.md");
   for (const [checker, words] of Object.values(GUARANTEES).flat()) {
     const named = mutants.filter(({ bug }) => bug.startsWith(words));
     assertEquals(named.length, 1, `The mutants that begin with "${words}"`);
