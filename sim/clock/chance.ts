@@ -6,18 +6,12 @@
 
 import type { Random } from "@raftkv/core";
 
-/**
- * A time until something that happens so often on average, and at any moment as likely as at any
- * other.
- */
+/** Returns an exponentially distributed time with this mean. */
 export function randomExponentialMs(random: Random, meanMs: number): number {
   return -meanMs * logarithmOf(1 - random());
 }
 
-/**
- * A number between two, as likely between 1 and 10 as between 10 and 100: rates and times differ by
- * orders.
- */
+/** Returns a number between two bounds. Each order of magnitude is equally likely. */
 export function logUniform(
   random: Random,
   { least, most }: { readonly least: number; readonly most: number },

@@ -17,7 +17,7 @@ export class NodeClock {
   /** The errors of the system clock, each with the true time at which it began. */
   readonly #settings = [{ sinceMs: 0, aheadMs: 0 }];
 
-  /** Right at first. */
+  /** Creates clocks that show the true time. */
   constructor(queue: EventQueue) {
     this.#queue = queue;
   }
@@ -28,7 +28,7 @@ export class NodeClock {
     return ownMs + (this.#queue.nowMs - trueMs) * this.#rate;
   }
 
-  /** Own milliseconds in one true one. */
+  /** The milliseconds that the node's clock counts in one true millisecond. */
   get rate(): number {
     return this.#rate;
   }
@@ -53,7 +53,7 @@ export class NodeClock {
     };
   }
 
-  /** A machine that starts counts from another moment than the one before. */
+  /** Restarts the monotonic clock from another value, as the start of a machine does. */
   restart(ownMs: number): void {
     this.#anchor = { trueMs: this.#queue.nowMs, ownMs };
     this.#wallAheadMs = this.#systemAheadMs;

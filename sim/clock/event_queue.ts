@@ -3,7 +3,7 @@
 
 import { invariant } from "@raftkv/core";
 
-/** So many events in one moment are a circle of events that cause each other. */
+/** The number of events at one time from which they count as an endless loop. */
 const SAME_MOMENT_MAX = 1_000_000;
 
 interface Event {

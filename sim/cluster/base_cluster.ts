@@ -34,9 +34,9 @@ export class BaseCluster<Result> {
   readonly network: Network;
   /** The one source of chance. */
   readonly random: Random;
-  /** Watches over the rules. */
+  /** The checker of the invariants. */
   readonly observer: InvariantChecker;
-  /** All who watch, the observer first. */
+  /** All observers, beginning with the checker of the invariants. */
   readonly witnesses: SimulationObservers;
   /** Events so far. */
   readonly trace: Trace = new Trace(this.queue);
@@ -44,7 +44,7 @@ export class BaseCluster<Result> {
   readonly requests: Requests<Result> = new Requests<Result>(this.queue, this.trace);
   /** Longest time a sync takes, in milliseconds; may be changed at any time. */
   syncMsMax: number;
-  /** Nodes that could not go on, because of their disk or of what they found out, and why. */
+  /** The nodes that have halted for their disk or for an inconsistency, with their errors. */
   readonly halted: { readonly id: NodeId; readonly error: unknown }[] = [];
   /** Nodes whose disk is lost: they never come back. */
   readonly lost: Set<NodeId> = new Set();
@@ -101,7 +101,7 @@ export class BaseCluster<Result> {
     return node;
   }
 
-  /** A machine with an empty disk that belongs to no cluster yet; it is down. */
+  /** Adds a node with an empty disk. It is down, and belongs to no cluster yet. */
   addNode(id: NodeId = `n${this.#all.length + 1}` as NodeId): NodeId {
     const { windows = DEFAULT_FLOW_CONTROL } = this.#options;
     const report = this.#options.reportOf?.(this.#all.length) ?? null;
@@ -329,7 +329,7 @@ export class BaseCluster<Result> {
     this.#report(b, "peer_up", a);
   }
 
-  /** The news that a link broke comes before the news that it is back. */
+  /** Tells a node that a link is down or up. "Down" has the shorter delay, so it arrives first. */
   #report(to: NodeId, kind: "peer_up" | "peer_down", peer: NodeId): void {
     const { life } = this.node(peer);
     const delayMs = this.random() + (kind === "peer_up" ? 2 : 1);

@@ -1,5 +1,5 @@
-// A network that delays, loses and repeats messages, and that can be cut in any direction. What it
-// carries is encoded bytes, as on a real one.
+// A network that delays, loses and repeats messages, and that can be cut in any direction. It
+// carries encoded bytes, as a real one does.
 
 import type { Random } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";
@@ -16,13 +16,13 @@ export interface NetworkOptions {
   readonly delayMsMax: number;
   /** Share of messages that take much longer. */
   readonly tailRate: number;
-  /** The mean of what they take longer; it is distributed exponentially. */
+  /** The mean extra delay of those messages, which is distributed exponentially. */
   readonly tailMsMean: number;
   /** Share of messages that vanish. */
   readonly dropRate: number;
   /** Share of messages that arrive twice. */
   readonly duplicateRate: number;
-  /** Share of messages that arrive with a bit turned over, for the frame's checksum to find. */
+  /** Share of messages that arrive with a flipped bit, which the frame's checksum must detect. */
   readonly corruptRate: number;
   /** Share of messages of which a copy arrives much later. */
   readonly replayRate: number;
@@ -94,7 +94,7 @@ export class Network {
       readonly random: Random;
       readonly options: NetworkOptions;
       readonly deliver: Deliver;
-      /** A frame was not as it was sent: what a real link ends over. */
+      /** Called for a corrupt frame, which would close a real link. */
       readonly onMalformed: (path: Path) => void;
       readonly trace: Trace;
     },
@@ -112,7 +112,7 @@ export class Network {
     this.#faultsOf(from, to).cuts++;
   }
 
-  /** Stops everything on these paths; returns what ends this, and this alone. */
+  /** Cuts these paths. Returns a function that undoes this cut, and no other. */
   cutAll(paths: readonly Path[]): () => void {
     const faults = paths.map(({ from, to }) => this.#faultsOf(from, to));
     for (const each of faults) each.cuts++;
@@ -199,8 +199,8 @@ export class Network {
   }
 
   /**
-   * Only a damaged message needs its frame: that a sound one comes out as it went in is tested
-   * elsewhere.
+   * Delivers a corrupt message through the framing. Intact ones skip it, since other tests cover
+   * that.
    */
   #deliverDamaged({ from, to, bytes }: { from: NodeId; to: NodeId; bytes: Uint8Array }): void {
     const frame = encodeMessageFrame(bytes);

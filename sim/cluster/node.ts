@@ -1,5 +1,5 @@
-// One simulated node: the production replica, hosted in virtual time on a simulated disk. What the
-// pump does in a real process is done here.
+// One simulated node: the production replica, in virtual time on a simulated disk. This file does
+// what the event loop does in a real process.
 
 import {
   type Input,
@@ -82,7 +82,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     return this.#options.id;
   }
 
-  /** Names the life of its data directory. */
+  /** The id of its data directory. */
   get incarnation(): string {
     return this.storage.incarnation;
   }
@@ -107,7 +107,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     return this.#process.isPaused;
   }
 
-  /** Names the present run, or the present time between two. */
+  /** A number that changes at each start and each stop. */
   get life(): number {
     return this.#process.life;
   }
@@ -209,7 +209,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     });
   }
 
-  /** Stops at once; what becomes of what was not synced is a matter of chance. */
+  /** Stops the node at once. Chance decides which unsynced writes survive. */
   crash(): void {
     this.storage.crash();
     this.#isStarting = false;
@@ -263,7 +263,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     this.#orHalt(() => replica.step(this.clock.now(), input));
   }
 
-  /** A busy machine takes what has come in one turn, later. */
+  /** Queues an input of a busy node, which later takes all queued inputs in one turn. */
   #enqueue(input: Input): void {
     if (this.#inbox.push(input) > 1) return;
     const turn = () => {
@@ -306,7 +306,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     this.#armTimer();
   }
 
-  /** Ends the node if it finds out that its state or its log is not to be relied on. */
+  /** Runs work, and halts the node if it finds that its state or its log is unreliable. */
   #orHalt<T>(work: () => T): T | undefined {
     try {
       return work();

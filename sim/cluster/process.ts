@@ -40,7 +40,7 @@ export class SimulatedProcess {
     else this.#waiting.push(work);
   }
 
-  /** `work` for a later time: void if this run has ended by then. */
+  /** Returns a function that does `work` later, unless the process has stopped by then. */
   during(work: () => void): () => void {
     const life = this.#life;
     const ifAlive = () => {

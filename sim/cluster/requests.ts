@@ -1,5 +1,16 @@
-// The requests of clients as the world sees them: each ends once, by an answer or by the end of the
-// node that took it.
+// Tracks the requests of clients. Each ends once, with a reply or with the end of its node.
+//
+// I39: A node ends every request by its deadline.
+//
+// A violation:
+// 1. A follower forwards a write to the leader, and the message is lost.
+// 2. The deadline of the write passes.
+// 3. The follower still has not replied after a further second of running time.
+//
+// Exceptions:
+// - A node may be late by `LATE_MS_MAX`, because it checks deadlines only now and then, and may be
+//   busy.
+// - The time in which a node is paused does not count.
 
 import { invariant } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";
@@ -18,8 +29,8 @@ export interface RequestOptions<Result> {
   /** Longest time that the client waits, in milliseconds of the node's clock. */
   readonly timeoutMs?: number;
   /**
-   * Told how it ends, in the moment in which it does; perhaps before the call that began it
-   * returns. A read may look at the node's state machine then, and only then.
+   * Called at the moment at which the request ends, perhaps before the call that began it returns.
+   * A read may look at the node's state machine only during this call.
    */
   readonly onEnd?: (end: RequestEnd<Result>) => void;
 }
@@ -47,7 +58,10 @@ interface Pending<Result> extends OpenRequest {
   overdueSinceMs: number | null;
 }
 
-/** A node looks at its clock twice a heartbeat, and a busy one waits for its processor besides. */
+/**
+ * The time by which a reply may be late. A node checks its deadlines twice in a heartbeat interval,
+ * and a busy one also waits for its processor.
+ */
 const LATE_MS_MAX = 1_000;
 
 /** All requests of a simulation. */

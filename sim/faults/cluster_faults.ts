@@ -58,7 +58,7 @@ function compact(phase: FaultPhase, node: SimulatedNode<unknown>): void {
   if (capture === null || status === null) return;
   const { index, term } = capture.point.last;
   if (index <= status.snapshotIndex) return;
-  // What the own disk does not hold yet could survive a crash in the snapshot, and not in the log.
+  // An entry that is not durable yet could survive a crash in the snapshot, but not in the log.
   if (!node.disk.isCompacted(index) && node.disk.termAt(index) !== term) return;
   phase.note(`compaction: ${node.id} at ${index}`);
   phase.marks.hit("a snapshot was taken out of turn");

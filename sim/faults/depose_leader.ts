@@ -26,7 +26,7 @@ function deposeLeader(phase: FaultPhase): void {
     world.queue.after(lastsMs, world.network.cutAll(isolated(id, ids())));
     for (const other of ids()) if (other !== id) loseFaith(phase, { leader: id, id: other });
     phase.after(lastsMs, () => {
-      // Who was deposed before it was cut off, was so by others.
+      // A leader that was deposed before it was cut off does not count for this fault.
       const isDeposed = isLeading && world.leaders().some((each) => each.term > term);
       if (isDeposed) marks.hit("a coup came off");
     });

@@ -136,8 +136,7 @@ export const DISK_FAULTS: readonly FaultClass[] = [
 ];
 
 /**
- * Runs on files draw it by a chance of its own: the plans of all seeds are what they are without
- * it.
+ * Makes syncs fail. It is drawn from a separate generator, so it changes nothing else in a plan.
  */
 export const FAILED_SYNC: FaultClass = {
   name: "failed_sync",
@@ -167,7 +166,7 @@ function damage({ random }: FaultPhase, { storage, disk }: SimulatedNode<unknown
   return `entry ${index}`;
 }
 
-/** A new node comes as soon as it turns out that the directory is refused. */
+/** Replaces a node as soon as its directory is refused. */
 function replaceOnceLost(phase: FaultPhase, id: NodeId): void {
   phase.after(500, () => {
     if (phase.world.lost.has(id)) join(phase, { votes: true, replaces: id });

@@ -39,14 +39,14 @@ export interface FaultState {
 export class FaultPhase {
   /** Cluster in which the faults happen. */
   readonly world: World;
-  /** The chance of the fault class that is being begun or happens: nothing else draws from it. */
+  /** The random generator of this class of faults. Nothing else draws from it. */
   readonly random: Random;
   /** Records the marks that were reached. */
   readonly marks: Marks;
   /** State that all faults share. */
   readonly state: FaultState;
 
-  /** Begins one; those of other classes share `state`. */
+  /** Creates the phase of one class of faults. All classes of a run share `state`. */
   constructor(options: {
     readonly world: World;
     readonly random: Random;
@@ -59,12 +59,12 @@ export class FaultPhase {
     this.state = options.state;
   }
 
-  /** A number between two, most often near the lower one: rates and times differ by orders. */
+  /** Returns a number between two bounds. Each order of magnitude is equally likely. */
   between(least: number, most: number): number {
     return logUniform(this.random, { least, most });
   }
 
-  /** One of them. */
+  /** Returns a random one of the choices. */
   oneOf<T>(choices: readonly T[]): T {
     return choices[Math.floor(this.random() * choices.length)] as T;
   }
@@ -93,7 +93,7 @@ export class FaultPhase {
     });
   }
 
-  /** Lets something happen again and again, at moments drawn by chance, so often on average. */
+  /** Calls `happen` at random times, on average once in `meanMs`. */
   every(meanMs: number, happen: () => void): void {
     this.after(randomExponentialMs(this.random, meanMs), () => {
       happen();

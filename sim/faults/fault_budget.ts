@@ -1,5 +1,5 @@
-// The bound on lost disks: never a majority of any configuration that may still be in force, since
-// then no cluster has to go on.
+// Limits the faults that lose data. A majority of every configuration that may be in force keeps
+// its disks, because no cluster can survive more.
 
 import type { Configuration, NodeId } from "@raftkv/core/raft";
 import type { FaultPhase, World } from "./fault.ts";
@@ -14,9 +14,9 @@ export function mayLoseDisk({ world, state }: FaultPhase, id: NodeId): boolean {
 }
 
 /**
- * Whether a member may come back without the end of its log. A majority of the others must hold all
- * of it: else a leader could be elected that lacks what was acknowledged, which no node can find
- * out.
+ * Whether a member may come back without the end of its log. A majority must hold that whole log
+ * without it. Otherwise a leader could be elected without an acknowledged entry, and no node could
+ * detect that.
  */
 export function mayForget(phase: FaultPhase, id: NodeId): boolean {
   const { world, state } = phase;
@@ -33,7 +33,10 @@ export function mayForget(phase: FaultPhase, id: NodeId): boolean {
   return configurationsInUse(world).every((each) => hasMajority(each, ids));
 }
 
-/** Whether the voter `id` may leave: with those lost, it must not take the majority with it. */
+/**
+ * Whether the voter `id` may leave, so that the remaining voters still have a majority with intact
+ * disks.
+ */
 export function mayLeave(
   { world, state }: FaultPhase,
   id: NodeId,

@@ -28,7 +28,7 @@ import {
 /** Node to which an impostor connects. */
 export interface TargetNode {
   readonly id: NodeId;
-  /** Names the life of its directory. */
+  /** The id of its data directory. */
   readonly incarnation: string;
   /** Peers to which it has links. */
   readonly peers: readonly Member[];
@@ -46,7 +46,7 @@ export interface ClaimedIdentity {
   readonly id: NodeId;
   /** Incarnation that it claims to have. */
   readonly incarnation: string;
-  /** Whether it knows what all members know. */
+  /** Whether it knows the cluster's secret. */
   readonly knowsSecret: boolean;
 }
 
@@ -54,7 +54,7 @@ export interface ClaimedIdentity {
 export interface ImpostorAttempt {
   /** Node to which it connects. */
   readonly target: TargetNode;
-  /** As whom. */
+  /** The identity that it claims. */
   readonly identity: ClaimedIdentity;
   /** Message that it sends after the handshake, accepted or not. */
   readonly message: Uint8Array;
@@ -110,7 +110,7 @@ export function listenAsPeer(attempt: ImpostorAttempt, peer: NodeId): void {
 }
 
 /**
- * Talks as the node expects it, but for what is a lie: whether to go on is for the node to decide.
+ * Runs the handshake correctly, except for the false identity. The node decides whether to go on.
  */
 function runHandshake(
   { message, onRefused }: ImpostorAttempt,

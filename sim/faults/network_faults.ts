@@ -4,7 +4,7 @@ import type { NodeId } from "@raftkv/core/raft";
 import type { NetworkOptions, Path } from "../cluster/network.ts";
 import type { FaultClass, FaultPhase } from "./fault.ts";
 
-/** Sets the weather of the whole network for the phase. */
+/** Returns a fault that changes the options of the whole network for the phase. */
 function networkOptionsFault(
   name: string,
   what: string,

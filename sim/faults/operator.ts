@@ -58,10 +58,10 @@ export function shutDownRemoved(phase: FaultPhase): void {
   for (const { id, isUp, lastConfiguration, configurationIndex } of others) {
     const isIn = ({ members }: Configuration) => members.some((member) => member.id === id);
     if (!isUp || !isIn(lastConfiguration) || phase.random() < 0.5) continue;
-    // Not what a leader alone knows: it may not know of its successor, nor of a change.
+    // A leader's view is not enough, since it may not know of its successor or of a later change.
     const peers = others.filter((other) => other.id !== id);
     if (peers.some((peer) => isIn(peer.lastConfiguration))) continue;
-    // Nor what a newcomer takes for granted: its log may be empty.
+    // A newcomer's view does not count either, since its log may be empty.
     const knows = (peer: SimulatedNode<unknown>) =>
       peer.isConfigurationCommitted && peer.configurationIndex! > configurationIndex!;
     if (!peers.some(knows)) continue;
@@ -70,7 +70,7 @@ export function shutDownRemoved(phase: FaultPhase): void {
   }
 }
 
-/** A new node comes, and the leader is asked to take it in. */
+/** Adds a node, and asks the leader to make it a member. */
 export function join(
   phase: FaultPhase,
   role: { readonly votes: boolean; readonly replaces: NodeId | null },

@@ -12,7 +12,7 @@ import { dialMesh, later, type Link } from "./virtual_socket.ts";
 interface NodeIdentity {
   /** Its id. */
   readonly id: NodeId;
-  /** Names the life of its directory. */
+  /** The id of its data directory. */
   readonly incarnation: string;
 }
 

@@ -1,4 +1,5 @@
-// Holds a history of the store against everything it promises its clients.
+// Checks a history of the store against all that it promises its clients. Most checks have a file
+// of their own in this folder, which opens with the rule.
 
 import type { AuthReader, Key, KvRecord } from "@raftkv/core/kv";
 import { checkAttribution } from "./exactly_once.ts";

@@ -1,11 +1,19 @@
-// Whether a concurrent history has a sequential explanation: an order of its operations that keeps
-// to real time and in which a sequential object would have given each of the answers
-// (Herlihy and Wing 1990).
+// I23: A concurrent history is linearizable (Herlihy and Wing 1990). Some order of its operations
+// follows real time, and a sequential object would give each of their responses in that order.
 //
-// The search is that of Wing and Gong (1993) with Lowe's memory (2017): a list of calls and returns
-// from which operations are lifted, depth first, and a set of the situations already found
-// hopeless. An operation of unknown outcome has no return: it may be lifted at any time, or never.
-// It is tried last, since most of what is unknown explains nothing.
+// The search is that of Wing and Gong (1993), with Lowe's cache (2017). It lifts operations depth
+// first from a list of calls and returns, and remembers the situations that led nowhere.
+//
+// A violation:
+// 1. A write of 1 ends, and a write of 2 then begins and ends.
+// 2. A read begins after both.
+// 3. It returns 1.
+//
+// Exceptions:
+// - An operation of unknown outcome has no return, so it may take effect at any time after its
+//   call, or never. The search tries it last, since most such operations explain nothing.
+// - The search gives up after `situationsMax` situations. The result is then undecided, and does
+//   not count as linearizable.
 
 import { answerOf, endOrderOf, type Operation } from "./operation.ts";
 
@@ -39,13 +47,13 @@ export type CheckResult<State, Request, Answer> =
     readonly counterexample: Counterexample<State, Request, Answer>;
   }
   | {
-    /** The search was ended before it was over: nothing is known, least of all that all is well. */
+    /** The search has reached its limit. The history may or may not be linearizable. */
     readonly kind: "gave_up";
     /** Number of states that were remembered by then. */
     readonly situations: number;
   };
 
-/** The farthest that an explanation comes. */
+/** The longest order of operations that explains their responses. */
 export interface Counterexample<State, Request, Answer> {
   /** The operations that can be explained, in order. */
   readonly order: readonly Operation<Request, Answer>[];
@@ -195,7 +203,7 @@ class Search<State, Request, Answer> {
       const isAnswered = this.#isAnswered(candidate);
       for (const next of this.#model.step(state, candidate)) {
         if (isAnswered) answered.push({ operation, state: next });
-        // That it happened and changed nothing explains no more than that it never happened.
+        // An unknown operation that changes nothing explains no more than one that never happened.
         else if (this.#differ(state, next)) unknown.push({ operation, state: next });
       }
     }

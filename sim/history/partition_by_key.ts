@@ -1,10 +1,13 @@
-// The parts of a history by key. A history of the store is linearizable only if the part of each
-// key is; the parts are searched one by one, which is what keeps the search short.
+// Splits a history by key. The history is linearizable only if the part of each key is. Searching
+// the parts one by one keeps the search short.
 //
-// Some of a history is no part of any key's: reads that need not be fresh, reads of the past,
-// conditions on revisions and leases, which a key alone knows nothing of. And keys that end with
-// leases have no part, since no client requested their end. Nor have the keys of atomic writes, whose
-// answers tell no values, and those of etcd's transactions: the replay of the log checks them.
+// The parts leave these out:
+//
+// - Stale reads, reads of the past, and conditions on revisions and leases. A single key cannot
+//   explain them.
+// - Keys with leases, because no client requests their expiry.
+// - Keys of atomic writes, whose responses show no values, and keys of etcd's transactions. The
+//   replay of the log checks them.
 
 import type {
   Compare,

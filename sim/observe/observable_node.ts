@@ -12,7 +12,7 @@ import type {
 } from "@raftkv/core/raft";
 import type { NodeClock } from "../clock/clock.ts";
 
-/** The durable half of a node. */
+/** The durable state of a node. */
 export interface ObservableDisk {
   /** The durable term and vote. */
   readonly hardState: HardState;
@@ -36,11 +36,11 @@ export interface ObservableDisk {
   readonly isSetBack?: boolean;
 }
 
-/** A node in the eyes of an observer. */
+/** A node as an observer sees it. */
 export interface ObservableNode {
   /** The node. */
   readonly id: NodeId;
-  /** Names the life of its data directory. */
+  /** The id of its data directory. */
   readonly incarnation: string;
   /** Its clock. */
   readonly clock: Pick<NodeClock, "monotonicMs">;

@@ -10,37 +10,37 @@ export type NodeInput = Exclude<Input, { readonly kind: "message" }>;
 
 /** Events of nodes. */
 export interface NodeObserver {
-  /** A node has taken a step; nothing of what follows from it has left yet. */
+  /** Called after a step of a node, before the messages of that step leave. */
   onStepped(node: ObservableNode): void;
-  /** A node sends a message. */
+  /** Called when a node sends a message. */
   onSent(node: ObservableNode, envelope: Envelope): void;
-  /** A message leaves for the network, in this form. */
+  /** Called when the encoded bytes of a message enter the network. */
   onPosted(node: ObservableNode, to: NodeId, bytes: Uint8Array): void;
-  /** Messages that had to wait for a batch leave next, all together. */
+  /** Called before the messages that have waited for a batch are sent. */
   onReleased(node: ObservableNode, envelopes: readonly Envelope[]): void;
-  /** A link hands bytes to a node that runs, under the name of a peer. */
+  /** Called when a link delivers bytes to a running node, under the id of a peer. */
   onDelivered(node: ObservableNode, from: NodeId, bytes: Uint8Array): void;
-  /** A node takes a message in, next. */
+  /** Called before a node handles a message. */
   onReceived(node: ObservableNode, from: NodeId, message: Envelope["message"]): void;
-  /** A node takes anything else in, next. */
+  /** Called before a node handles an input that is not a message. */
   onTold(node: ObservableNode, input: NodeInput): void;
-  /** A node gives its disk a batch. */
+  /** Called when a node gives its disk a batch to write. */
   onWriting(node: ObservableNode, batch: PersistBatch): void;
-  /** A batch goes to a node's disk: called before it is there. */
+  /** Called when a batch becomes durable, before the observed disk shows it. */
   onPersisting(node: ObservableNode, batch: PersistBatch): void;
-  /** A batch has reached a node's disk. */
+  /** Called once the observed disk shows a durable batch. */
   onPersisted(node: ObservableNode, batch: PersistBatch): void;
-  /** A node has saved its state. */
+  /** Called when a node has saved a snapshot. */
   onSnapshot(node: ObservableNode, meta: SnapshotMeta): void;
-  /** A leader's snapshot took the place of a node's log. */
+  /** Called when a received snapshot has replaced a node's log. */
   onInstalled(node: ObservableNode, meta: SnapshotMeta): void;
-  /** A node's state machine applies an entry. */
+  /** Called before a node's state machine applies an entry. */
   onApplied(id: NodeId, entry: Entry): void;
-  /** A node's state machine has applied an entry, with this result. */
+  /** Called after a node's state machine has applied an entry, with the result. */
   onCarriedOut(id: NodeId, entry: Entry, result: unknown): void;
-  /** A node was stopped: what it had only in memory may go back. */
+  /** Called when a node has stopped, and has lost what it held only in memory. */
   onCrashed(id: NodeId): void;
-  /** A node has read its disk and begins to run. */
+  /** Called when a node has read its disk, and begins to run. */
   onStarted(node: ObservableNode): void;
 }
 
@@ -61,8 +61,8 @@ export interface EnvironmentObserver {
 export interface SimulationObserver extends NodeObserver, EnvironmentObserver {}
 
 /**
- * Events of a node's files: bytes that a crash left half written were cut off; a call that found no
- * room found some later.
+ * An event of a node's files. With `torn_tail_cut`, a start has cut off a half-written batch. With
+ * `room_again`, a write that found the disk full has succeeded later.
  */
 export type DiskEvent = "torn_tail_cut" | "room_again";
 

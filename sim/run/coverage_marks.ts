@@ -192,7 +192,7 @@ export class CoverageMarks implements Partial<SimulationObserver> {
   onInstalled(node: ObservableNode, { last, configuration }: SnapshotMeta): void {
     if (isJoint(configuration)) this.#hit("a snapshot with a joint configuration was installed");
     const had = this.#applied.get(node.id) ?? 0;
-    // It came from one that has it, and had saved others since what the node has.
+    // Whether a node with this snapshot has also saved others that the receiver has missed.
     const isSeveralBehind = [...this.#snapshots.values()].some((saved) => {
       return saved.has(last.index) && [...saved].some((at) => at > had && at < last.index);
     });

@@ -1,5 +1,6 @@
-// The connected core of a run: the nodes that are healed after the storm, drawn by chance, but with
-// an undamaged majority of whatever may be in force. The others stay dead or cut off.
+// Draws the core of a run: the nodes that are healed after the faults. It is random, but holds an
+// undamaged majority of every configuration that may be in force. The other nodes stay dead or cut
+// off.
 
 import type { Random } from "@raftkv/core";
 import type { Configuration, NodeId } from "@raftkv/core/raft";
@@ -9,8 +10,8 @@ import type { World } from "../faults/fault.ts";
 import { isQuorum } from "../invariants/configurations.ts";
 
 /**
- * Draws the core among the nodes that run. Those that have not yet had again what damage took from
- * them do not count for the majority: the only whole copy of an entry might be outside.
+ * Draws the core among the running nodes. A node whose damage is not repaired yet does not count
+ * towards the majority, because the only intact copy of an entry might lie outside the core.
  */
 export function drawCore(world: World, random: Random): ReadonlySet<NodeId> {
   const core = new Set<NodeId>();
@@ -21,7 +22,7 @@ export function drawCore(world: World, random: Random): ReadonlySet<NodeId> {
   const inUse = newestConfigurations(world);
   for (const { id } of candidates) {
     const isEnough = inUse.every((configuration) => isQuorum(configuration, whole));
-    // Now and then more than what is needed.
+    // Sometimes the core is larger than it must be.
     if (isEnough && random() >= 0.3) continue;
     core.add(id);
     if (world.node(id).disk.isWhole) whole.add(id);

@@ -17,7 +17,7 @@ import { DRAWN_APART, FAULT_CLASSES } from "../faults/faults.ts";
 import { UPGRADE } from "../faults/upgrade.ts";
 import { WRONG_CLOCK } from "../faults/wrong_clock.ts";
 
-/** The draw of one seed. */
+/** The choices that a seed makes before its run begins. */
 export interface Plan {
   /** The seed. */
   readonly seed: number;
@@ -54,8 +54,8 @@ export interface PlanLimits {
 }
 
 /**
- * Shares of runs on the production store, which costs half as much again: many of those with faults
- * of files, which the others cannot have.
+ * The shares of runs on the production store, which costs half as much again. The share is high for
+ * runs with faults of files, which only that store can have.
  */
 const FILES_SHARES = { failing: 0.5, sound: 0.05 };
 
@@ -75,8 +75,8 @@ const CLOCK_AND_UPGRADE_SHARE = 0.3;
 const QUOTA_BYTES = { ample: 1 << 30, tight: 32_000 };
 
 /**
- * One entry a message, two messages at once: logs are compared and mended bit by bit. And a leader
- * that cannot commit refuses commands after a dozen or so.
+ * Windows of one entry per message and two messages in flight, so that logs are repaired entry by
+ * entry. A leader that cannot commit refuses commands after about a dozen.
  */
 const NARROW_WINDOWS: FlowControlOptions = {
   ...DEFAULT_FLOW_CONTROL,
@@ -93,14 +93,14 @@ const SHORT_TIMEOUTS: RaftTiming = {
 };
 
 /**
- * The same with lease reads. Clocks that do not run apart are trusted to the last millisecond;
- * between rates of 0.9 and 1.1 they come apart by less than a quarter.
+ * Returns the timing with lease reads. Clocks that do not drift need no margin. Clocks with rates
+ * between 0.9 and 1.1 drift apart by less than a quarter.
  */
 function withLeases(timing: RaftTiming, clocksRunApart: boolean): RaftTiming {
   return { ...timing, leaseDriftMs: clocksRunApart ? timing.electionTimeoutMsMin / 4 : 1 };
 }
 
-/** A wide-area network's: less happens in the same time. */
+/** The timing of a wide-area network, with which less happens in the same time. */
 const PATIENT_TIMING: RaftTiming = {
   heartbeatMs: 300,
   electionTimeoutMsMin: 1_500,
@@ -179,7 +179,7 @@ export function quotaOf({ quota, seed }: Plan, place: number): { readonly quotaB
   return quota === "none" ? {} : { quotaBytes: QUOTA_BYTES[quota] * (1 + (seed + place) % 3) };
 }
 
-/** The draw in one line. */
+/** Describes a plan in one line. */
 export function describePlan(plan: Plan): string {
   const { size, timing, windows, snapshotLogBytesMin, segmentBytesMax, faults, stormMs } = plan;
   const parts = [

@@ -1,5 +1,25 @@
-// One run: a cluster and its clients drawn from a seed, a time with faults, then a connected core
-// that must serve, converge and still hold everything that was acknowledged.
+// One run: A seed draws a cluster and its clients, and faults happen for a while. The run then
+// heals a connected majority, called the core, and checks it.
+//
+// I38: The core elects one leader, leaves any joint configuration, and serves a new write and read
+// at each member.
+//
+// I39: Every request ends.
+//
+// I45: The members of the core reach states that are equal to the byte.
+//
+// No node halts without a cause. At the end, the workload checks the history of its clients.
+//
+// A violation:
+// 1. The leader crashes during a joint configuration, and stays outside the core.
+// 2. The core elects a new leader.
+// 3. That leader never appends the final configuration, which breaks I38.
+//
+// Exceptions:
+// - A member that a pending change removes meanwhile need not serve.
+// - With `full_disk`, the members get more time to serve. A leader whose snapshot did not fit
+//   learns of free space only at its next attempt.
+// - A node may halt for a disk that a fault has made fail, damaged or set back.
 
 import { bytesEqual, concatBytes } from "@raftkv/core/bytes";
 import { invariant, InvariantViolation, pcg32, type Random } from "@raftkv/core";
@@ -77,7 +97,7 @@ export async function runSeed<Result>(
   };
 }
 
-/** A run that is not over. */
+/** A run in progress. */
 class Run<Result> {
   readonly world: Cluster<Result>;
   readonly marks = new Marks();
@@ -98,8 +118,7 @@ class Run<Result> {
   constructor(plan: Plan, { workload, onLine }: RunOptions<Result>) {
     this.#plan = plan;
     this.#kind = workload;
-    // Every part of a run has a chance of its own, so that leaving one out disturbs the others
-    // least.
+    // Each part of a run has its own generator, so that leaving one out changes the others least.
     this.#random = pcg32(16 * plan.seed + 2);
     this.#snapshots = new SnapshotChecker(workload);
     const createMachine = () => this.#snapshots.createMachine();
@@ -166,7 +185,7 @@ class Run<Result> {
     heal(world);
     if (this.#random() < RESTART_SHARE) this.#restartAll();
     await this.#endChanges();
-    // What they hold has to be seen before it is known who is needed.
+    // The core is drawn by what the nodes hold, so they must have read their disks.
     await this.#runUntil("every disk is read again", 60_000, () => {
       return world.nodes.every(({ id, isUp }) =>
         isUp || world.lost.has(id) || !world.hasStarted(id)
@@ -210,7 +229,7 @@ class Run<Result> {
     end();
   }
 
-  /** One leader, no joint configuration, and fresh writes and reads at every node of the core. */
+  /** Waits for one leader, a new write and read at each member of the core, and equal logs. */
   async #converge(core: ReadonlySet<NodeId>): Promise<void> {
     const { world } = this;
     const limitMs = 5_000 + 20 * this.#plan.timing.electionTimeoutMsMax;
@@ -270,7 +289,7 @@ class Run<Result> {
     await this.#runUntil(`I38 fresh writes and reads are served at ${id}`, limitMs, () => {
       return (ended.write && ended.read) || !this.#coreMembers(core).includes(id);
     });
-    // Who has left meanwhile is asked no more.
+    // Stop the retries, in case the node has left the cluster.
     isOver = true;
   }
 
@@ -297,7 +316,7 @@ class Run<Result> {
     return this.#workload.judge(final)[0] ?? null;
   }
 
-  /** A sound state must never be taken for another one; a disk may end a node if it was harmed. */
+  /** Returns a violation if a node has halted, and no fault of its disk explains that. */
   #endWithoutCause(): Violation | null {
     for (const { id, error } of this.world.halted) {
       const { harmed, setBack } = this.#faults;
@@ -343,7 +362,7 @@ function stateOf(world: World, id: NodeId): Uint8Array {
   return concatBytes([...world.node(id).capture()?.slices ?? []]);
 }
 
-/** The rule that is broken if a node ends by this error without a cause. */
+/** Returns the rule that a node breaks by halting with this error without a cause. */
 function ruleOf(error: unknown): string {
   if (error instanceof LogSetBackError) return "the commit index stays inside the log";
   return error instanceof StateDivergedError

@@ -1,5 +1,5 @@
-// Shrinks a run that breaks a promise as long as the smaller one breaks the same: less time with
-// faults, fewer classes of faults. The rest shows the cause.
+// Shrinks a failing run to a shorter time of faults and fewer classes of faults, as long as it
+// breaks the same invariant. What remains points to the cause.
 
 import type { PlanLimits } from "./plan.ts";
 import { planOf } from "./plan.ts";

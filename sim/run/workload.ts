@@ -32,14 +32,16 @@ export interface WorkloadOptions<Result> {
 
 /** The clients of one run. */
 export interface Workload {
-  /** Clients come; called once, before the first fault. */
+  /** Starts the clients. It is called once, before the first fault. */
   begin(): void;
   /**
-   * Clients do something; called again and again while faults happen, at moments drawn by chance,
-   * and for a while in the core that is healed.
+   * Lets a client act. It is called at random times during the faults, and for a while after the
+   * core is healed.
    */
   act(): void;
-  /** Faults are over, and a connected majority serves: no new requests, and no more retries. */
+  /**
+   * Stops new requests and retries. It is called once the faults are over and a majority serves.
+   */
   settle(): void;
   /** Number of requests without an end: none may be left once all deadlines have passed. */
   readonly openCount: number;

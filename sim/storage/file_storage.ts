@@ -57,7 +57,7 @@ export class FileStorage implements NodeStorage {
   /** Batch or snapshot that is being written: a crash may keep it or not. */
   #writing: PersistBatch | null = null;
   #installing: SnapshotMeta | null = null;
-  /** Whether bits have turned over since the last start. */
+  /** Whether bits have flipped since the last start. */
   #isDamaged = false;
   /** Calls that the store takes one at a time, and those that move chunks, in order. */
   #exclusive: Promise<void> = Promise.resolve();
@@ -73,7 +73,7 @@ export class FileStorage implements NodeStorage {
     this.vfs.beforeOperation = (operation) => this.beforeOperation(operation);
   }
 
-  /** Names the life of the directory. */
+  /** The id of the data directory. */
   get incarnation(): string {
     return this.#options.incarnation;
   }
@@ -251,7 +251,8 @@ export class FileStorage implements NodeStorage {
   }
 
   /**
-   * Demands that durable state in the ledger is synced: a crash that shows it may come much later.
+   * Checks at once that the ledger's state is synced. A crash would show that much later, if at
+   * all.
    */
   #demandSynced(what: string, unsynced: readonly string[]): void {
     invariant(

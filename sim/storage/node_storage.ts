@@ -26,7 +26,7 @@ export interface StorageEvents {
 
 /** The disk under one node, over all its runs. No callback is called after a crash. */
 export interface NodeStorage {
-  /** Names the life of the directory. */
+  /** The id of the data directory. */
   readonly incarnation: string;
 
   /**

@@ -108,7 +108,7 @@ export class ClientRequests {
     this.#isSettling = true;
   }
 
-  /** Sets out. */
+  /** Sends a request for the first time. */
   begin(call: ClientRequest): void {
     const { recorder, random } = this.#options;
     const command = call.request.kind === "read" ? null : call.request;
@@ -155,7 +155,9 @@ export class ClientRequests {
     return this.#options.world.leaders()[0]?.term ?? 0;
   }
 
-  /** Whether another leads now than the one of a term, which there was. */
+  /**
+   * Whether a request was sent under a leader, and a leader of another term has taken over since.
+   */
   #isOfAnother(term: number): boolean {
     return term > 0 && this.#term > term;
   }

@@ -1,5 +1,5 @@
-// Writes the log down as the first node that carries an entry out sees it, and finds out who asked
-// for each of its commands.
+// Records each entry of the log when the first node applies it, and finds the request behind each
+// command.
 
 import {
   type CommandResult,

@@ -36,12 +36,12 @@ export class StaleReadProber {
   #openCount = 0;
   #isOver = false;
 
-  /** Has not begun to look around. */
+  /** Creates a prober that is not running yet. */
   constructor(options: StaleReadProberOptions) {
     this.#options = options;
   }
 
-  /** Looks around from now on. */
+  /** Starts looking for deposed leaders. */
   begin(): void {
     this.#lookLater();
   }
@@ -120,11 +120,14 @@ export class StaleReadProber {
 
 type Node = SimulatedNode<CommandResult>;
 
-/** One that ordinary clients use as well. */
+/** The key of the probes. Ordinary clients use it too. */
 const KEY = keyOf("hot/0");
-/** Often enough to come between an election and the news of it. */
+/**
+ * The mean time between two probes. It is short enough to fall between an election and the moment
+ * at which the old leader learns of it.
+ */
 const LOOK_MS_MEAN = 20;
 /** In how many looks it reads at the only leader. */
 const IDLE_RATE = 1 / 50;
-/** Those that wait for one that is cut off must not keep it from asking others. */
+/** The limit of open requests. Those at a node that is cut off must leave room to ask others. */
 const OPEN_MAX = 24;

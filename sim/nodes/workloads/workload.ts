@@ -1,7 +1,7 @@
-// The interface of a workload: a kind of program together with the checks of what it is told.
+// The interface of a workload: a client program, with checks of its responses.
 //
-// A workload takes its clock, chance and connections from its users, so the same code runs on virtual
-// nodes (../clients/load.ts) and on real processes (tests/endurance, tests/process).
+// A workload takes its clock, randomness and connections from its users, so the same code runs on
+// virtual nodes (../clients/load.ts) and on real processes (tests/endurance, tests/process).
 
 import type { Client, TlsOptions } from "@raftkv/client";
 import type { Rule } from "../rules.ts";
