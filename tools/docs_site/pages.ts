@@ -49,6 +49,7 @@ export const GROUPS: readonly Group[] = [
       "docs/backup.md",
       "docs/operations.md",
       "docs/upgrading.md",
+      "docs/earlier-builds.md",
       "docs/troubleshooting.md",
     ],
   },
