@@ -20,7 +20,7 @@ const GUARANTEES: Readonly<Record<string, string>> = {
     "a watch tells every revision that changed its keys, once, in order and whole",
   "Leases never end early":
     "no leader's clock ends a lease early or keeps it alive; only time within a term counts",
-  "A holder learns of a loss.":
+  "You are told when you lose a lock.":
     "a holder learns how it has lost, embedded, over HTTP and over a WebSocket",
   "Known outcomes.": "in any weather, callers are told the truth about their writes",
   "Checksums":

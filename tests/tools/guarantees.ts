@@ -28,7 +28,7 @@ export const GUARANTEES: Readonly<Record<string, readonly [Evidence, ...Evidence
   ],
   "Complete watches": [["I27", "a watch that looks too seldom goes on with the present"]],
   "Leases never end early": [["I28", "leases count by the system clock"]],
-  "A holder learns of a loss": [
+  "You are told when you lose a lock": [
     ["I76", "the holder of a lock believes in it"],
     ["I76", "a listener that is cut off does not abort"],
   ],
