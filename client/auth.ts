@@ -30,7 +30,7 @@ export interface CertificateOptions extends TokenOptions {
 /** Tokens, roles and the audit. The client retries a change only while it certainly had no effect. */
 export interface Auth {
   /**
-   * Returns the switches of the cluster, and the client's own token.
+   * Returns whether authentication and auditing are on, and the client's own token.
    *
    * @example
    * ```ts
@@ -41,7 +41,7 @@ export interface Auth {
   status(options?: RequestOptions): Promise<AuthAnswer>;
 
   /**
-   * Turns the need for tokens, or the audit, on or off.
+   * Turns authentication or auditing on or off.
    *
    * @example
    * ```ts

@@ -131,7 +131,7 @@ export interface Client extends Kv {
   sizes(options?: OptionsOf<"sizes">): Promise<ResponseOf<"sizes">>;
 
   /**
-   * Lists the keys below a prefix whose rest, or value, contains a string.
+   * Lists the keys below a prefix whose name after it, or whose value, contains a string.
    *
    * @example
    * ```ts

@@ -74,7 +74,7 @@ export interface ClusterMethods {
   moveLeader(member?: string, options?: RequestOptions): Promise<LeaderAnswer>;
 
   /**
-   * Returns the health of the first node that responds, also if it cannot serve requests.
+   * Returns the health of the first node that responds, even if it cannot serve requests.
    *
    * @example
    * ```ts

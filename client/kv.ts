@@ -277,7 +277,7 @@ export interface Kv extends ClusterMethods, AsyncDisposable {
   leases(options?: ReadOptions): AsyncGenerator<string, void, undefined>;
 
   /**
-   * Waits for a lock, also through outages, and holds it until it is released, disposed of, or
+   * Waits for a lock, even through outages, and holds it until it is released, disposed of, or
    * lost; then its `signal` is aborted.
    *
    * The store gives the lock to one client at a time, but a paused process may not notice that it
@@ -295,7 +295,7 @@ export interface Kv extends ClusterMethods, AsyncDisposable {
   lock(name: string, options?: ClaimOptions): Promise<Claim>;
 
   /**
-   * Waits to be elected, also through outages, and leads until it resigns (`release`), is disposed
+   * Waits to be elected, even through outages, and leads until it resigns (`release`), is disposed
    * of, or loses the leadership; then its `signal` is aborted.
    *
    * @throws {KvError} `timeout` if it was not elected within `timeoutMs`

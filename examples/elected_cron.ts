@@ -11,7 +11,7 @@ const host = Deno.env.get("HOST_NAME") ?? Deno.hostname();
 await using kv = connect({ endpoints });
 
 for (;;) {
-  // Waits until it is elected, also through outages of the cluster.
+  // Waits until it is elected, even through outages of the cluster.
   await using leadership = await kv.elect("cron", { value: host, ttl });
   console.log(`${host} leads with token ${leadership.token}`);
   await lead(leadership);

@@ -11,7 +11,7 @@ export interface LeaseContext extends KeepAliveContext {
 }
 
 /**
- * A lease that is renewed in the background, also through outages. Keys that are attached to it are
+ * A lease that is renewed in the background, even through outages. Keys that are attached to it are
  * deleted when it ends.
  *
  * ```ts

@@ -52,7 +52,7 @@ export async function tryClaim(
 }
 
 /**
- * Waits until the client is the first in the queue, also through outages. If it loses its position,
+ * Waits until the client is the first in the queue, even through outages. If it loses its position,
  * it joins the queue again.
  *
  * @throws {KvError} `timeout` if it was not the first in time, or a failure that is permanent

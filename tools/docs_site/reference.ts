@@ -52,6 +52,8 @@ function routes(): readonly Part[] {
     "[HTTP API](http.md) shows how to use these. `/reference` and `/openapi.json` on any node " +
     "have their parameters and responses. The parentheses give the " +
     "[permission](security.md#permissions), and the `op` for a [WebSocket](websocket.md).",
+    "Three paths are aliases: `/kv` for `/v1/kv`, `/kv/{key}` for `/v1/kv/{key}`, and " +
+    "`/v1/key?key=…`, which takes the key of the latter in its query.",
     ...[...subjects].flatMap(([subject, names]) => [`### ${subject}`, names.map(routeLine)]),
   ];
 }
