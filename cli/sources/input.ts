@@ -5,6 +5,7 @@ import { concatBytes } from "@raftkv/core/bytes";
 import { decodeText, utf16Of } from "../parse/text_encoding.ts";
 import { LINE_BYTES_MAX, readLines } from "./lines.ts";
 import { isLikeJson, type ReadText, readText } from "./formats.ts";
+import { ignoredNamesWarning } from "./ignored_names.ts";
 import { fieldsOf, pairOf, type Writer, writerOf } from "./json_pairs.ts";
 import { BadLine } from "../failures.ts";
 import { BadPair, type Format, isYamlName, type Pair, type Pairs, textValue } from "./pair.ts";
@@ -50,12 +51,14 @@ export async function openInput(
 ): Promise<Input> {
   const chunks = stream[Symbol.asyncIterator]();
   const head = await readHead(chunks);
-  const writer = writerOfLines(head, format);
-  if (writer !== null) {
+  const lines = detectLines(head, format);
+  if (lines !== null) {
+    const { writer, warning } = lines;
     return {
       format: writer,
       pairs: pairsIn(rest(head, chunks), { writer, prefix, skip }),
       end: sizeBytes,
+      warning,
     };
   }
   const start = new TextDecoder().decode(head);
@@ -129,15 +132,22 @@ function pairOfLine(text: string, { writer, line }: { writer: Writer; line: numb
   }
 }
 
-/** Returns the writer of an input with one object a line; null for any other input. */
-function writerOfLines(head: Uint8Array, format: Format | undefined): Writer | null {
+/** What the first line says about an input with one object a line. */
+interface Lines extends Pick<Pairs, "warning"> {
+  readonly writer: Writer;
+}
+
+/** Detects an input with one object a line; null for any other input. */
+function detectLines(head: Uint8Array, format: Format | undefined): Lines | null {
   if (utf16Of(head) !== undefined) return null;
   const [line = ""] = new TextDecoder().decode(head).trimStart().split("\n", 1);
   try {
     const fields = fieldsOf(line, 1);
     if (!fields.has("key") && !fields.has("Key")) return null;
     const writer = format ?? writerOf(fields);
-    return writer === "raftkv" || writer === "etcd" || writer === "consul" ? writer : null;
+    if (writer !== "raftkv" && writer !== "etcd" && writer !== "consul") return null;
+    const warning = format === undefined ? ignoredNamesWarning(fields, writer) : undefined;
+    return { writer, warning };
   } catch {
     return null;
   }

@@ -96,10 +96,10 @@ function ownPair(fields: Fields, line: number): Pair {
   if (key === null) throw new BadLine(line, `The field "key" is missing or not a string; ${NAMES}`);
   if (value === undefined) throw new BadLine(line, `The field "value" is missing; ${NAMES}`);
   if (encoding !== undefined && encoding !== '"base64"') {
-    throw new BadLine(line, 'The field "encoding" is not "base64"');
+    throw new BadLine(line, `The field "encoding" is not "base64"; ${NAMES}`);
   }
   if (encoding !== undefined && bytesIn(value) === null) {
-    throw new BadLine(line, 'The field "value" is not valid base64');
+    throw new BadLine(line, `The field "value" is not valid base64; ${NAMES}`);
   }
   const isLeased = fields.has("lease") || CLAIM.test(key);
   return { key, value: new RawValue(value, encoding && "base64"), line, isLeased };

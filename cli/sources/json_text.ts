@@ -4,6 +4,7 @@
 import { RawValue } from "@raftkv/client";
 import { checkJson } from "../parse/json_check.ts";
 import { endOfValue, jsonParts, skipSpace } from "@raftkv/core/api/json-scanner";
+import { ignoredNamesWarning } from "./ignored_names.ts";
 import { type Fields, fieldsOf, pairOf, type Writer, writerOf } from "./json_pairs.ts";
 import { BadLine } from "../failures.ts";
 import { LineCounter, type Pair, type Pairs } from "./pair.ts";
@@ -43,7 +44,14 @@ export function readJson(text: string, format?: JsonPairs["format"]): JsonPairs 
   const writer = format ?? writerOfAll(items, first);
   const pairs = items.map(({ json, line }) => pairOf(fieldsOf(json, line), { writer, line }));
   const isPartial = writer === "etcd" && hasMore(texts.at(-1)!);
-  return { format: writer, pairs, warning: isPartial ? PARTIAL : undefined };
+  const isGuessed = format === undefined && texts.length === 1 && first.json.startsWith("{");
+  const ignored = isGuessed ? warningOf(first, writer) : undefined;
+  return { format: writer, pairs, warning: isPartial ? PARTIAL : ignored };
+}
+
+function warningOf({ json, line }: Item, writer: Writer): string | undefined {
+  const fields = fieldsOf(json, line);
+  return ignoredNamesWarning(fields, isEtcdResponse(fields) ? "etcd-response" : writer);
 }
 
 const PARTIAL = "etcd has more keys than this file: run etcdctl get without --limit";

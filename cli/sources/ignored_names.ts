@@ -1,0 +1,39 @@
+// Tells an exported pair from a file of settings that happens to have the names `key` and `value`.
+
+import { printableJson } from "@raftkv/core/api/printable";
+import type { Fields, Writer } from "./json_pairs.ts";
+
+/** What an object is read as. */
+export type Reading = Writer | "etcd-response";
+
+/** The names that each program writes. */
+const EXPORTED: Readonly<Record<Reading, RegExp>> = {
+  "raftkv": /^(?:key|value|encoding|lease)$/,
+  "etcd": /^(?:key|value|create_revision|mod_revision|version|lease)$/,
+  "etcd-response": /^(?:header|kvs|more|count)$/,
+  "consul":
+    /^(?:[Kk]ey|[Vv]alue|[Ff]lags|[Nn]amespace|[Pp]artition|Session|(?:Lock|Create|Modify)Index)$/,
+};
+
+/** What `get --json` and `list --json` add. Without `modRevision`, a `version` is a setting. */
+const REVISIONS = /^(?:createRevision|modRevision|version|revision)$/;
+
+const NAMES_MAX = 5;
+const NAME_LENGTH_MAX = 40;
+
+/** Returns a warning if an object has names that its supposed writer does not write. */
+export function ignoredNamesWarning(fields: Fields, reading: Reading): string | undefined {
+  const hasRevisions = reading === "raftkv" && fields.has("modRevision");
+  const ignored = [...fields.keys()].filter((name) =>
+    !EXPORTED[reading].test(name) && !(hasRevisions && REVISIONS.test(name))
+  );
+  if (ignored.length === 0) return undefined;
+  const more = ignored.length > NAMES_MAX ? ` and ${ignored.length - NAMES_MAX} more` : "";
+  const names = ignored.slice(0, NAMES_MAX).map(shortened).join(", ") + more;
+  return `this is read as exported pairs, which ignores ${names}; ` +
+    "to read every name of one object as a key, add --format json";
+}
+
+function shortened(name: string): string {
+  return printableJson(name.length > NAME_LENGTH_MAX ? `${name.slice(0, NAME_LENGTH_MAX)}…` : name);
+}
