@@ -1,23 +1,12 @@
 // A YAML mapping, whose names are the keys. Each value becomes JSON. A number keeps its digits, and one
 // that JSON would spell otherwise is refused: 01234 may be a postcode, an octal or a decimal number.
 
-import process from "node:process";
 import { RawValue } from "@raftkv/client";
-import {
-  isAlias,
-  isMap,
-  isScalar,
-  LineCounter,
-  type ParsedNode,
-  parseDocument,
-  type Scalar,
-  type YAMLMap,
-} from "yaml";
+import { isAlias, isMap, isScalar, type ParsedNode, type Scalar, type YAMLMap } from "yaml";
 import { BadLine } from "../failures.ts";
 import type { Pair } from "./pair.ts";
-
-/** The parser takes about a hundred times the text's size in memory. */
-const LENGTH_MAX = 8 * 2 ** 20;
+import { LENGTH_MAX, withinStack, YamlText } from "./yaml_documents.ts";
+import type { MemoryBudget } from "./yaml_memory.ts";
 
 /** A converted node. */
 interface Converted {
@@ -29,25 +18,14 @@ interface Converted {
 type Members = ReadonlyMap<string, { readonly json: string; readonly line: number }>;
 
 /**
- * Reads the pairs of a document.
+ * Reads the pairs of a document. Empty documents may surround it.
  *
- * @throws {BadLine} if it is not a mapping, or JSON cannot hold a part of it unchanged
+ * @throws {BadLine} if it is not a mapping, JSON cannot hold a part of it unchanged, or it would
+ * take too much memory
  */
-export function readYaml(text: string): readonly Pair[] {
-  if (text.length > LENGTH_MAX) {
-    throw new BadLine(1, "The YAML file is larger than 8 MiB: split it, or convert it to JSON");
-  }
-  const lines = new LineCounter();
-  // The package does not take a carriage return alone for the end of a line.
-  const { contents, errors, warnings } = parse(text.replace(/\r(?!\n)/g, "\n"), lines);
-  const [fault] = [...errors, ...warnings];
-  if (fault !== undefined) {
-    const reason = fault.code === "MULTIPLE_DOCS"
-      ? "The file has several YAML documents: give each a file"
-      : `Invalid YAML: ${REASONS[fault.code] ?? fault.message.split(/: |\n/)[0]}`;
-    throw new BadLine(lines.linePos(fault.pos[0]).line, reason);
-  }
-  const { json, members } = new Converter(lines).convert(contents);
+export function readYaml(text: string, budget?: MemoryBudget): readonly Pair[] {
+  const yaml = new YamlText(text, budget);
+  const { json, members } = convertOnlyDocument(yaml);
   if (members === undefined && json !== "null") {
     throw new BadLine(1, "The file does not hold one mapping, whose names are the keys");
   }
@@ -57,36 +35,44 @@ export function readYaml(text: string): readonly Pair[] {
   );
 }
 
-/** The reasons in place of messages that quote the input, which may be a secret. */
-const REASONS: Readonly<Record<string, string>> = {
-  BAD_DQ_ESCAPE: "Unknown escape in double quotes; use single quotes",
-  TAG_RESOLVE_FAILED: "Unknown tag; put a text that begins with ! in quotes",
-};
+const SEVERAL_DOCUMENTS = "The file has several YAML documents: give each a file, or store it " +
+  "whole as one key by syncing its folder with raftkv sync FOLDER PREFIX";
 
-function parse(text: string, lineCounter: LineCounter) {
-  // The package reads two variables for each token, and prints the whole input if LOG_STREAM is set.
-  const { env } = process;
-  process.env = {};
-  try {
-    // Its own search for duplicate keys takes quadratic time.
-    return parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false });
-  } finally {
-    process.env = env;
-  }
+function convertOnlyDocument(yaml: YamlText): Converted {
+  let root: ParsedNode | null = null;
+  let warning: BadLine | undefined;
+  yaml.forEachDocument((document) => {
+    const { contents, warnings: [first] } = document;
+    if (first !== undefined) warning ??= yaml.refusalOf(first);
+    if (isEmpty(contents)) return;
+    if (root !== null) throw new BadLine(yaml.lineOf(document), SEVERAL_DOCUMENTS);
+    root = contents;
+  });
+  if (warning !== undefined) throw warning;
+  return withinStack(() => new Converter(yaml).convert(root));
 }
+
+/** Whether a document has nothing but markers and comments. */
+function isEmpty(root: ParsedNode | null): boolean {
+  return root === null ||
+    (isScalar(root) && root.type === "PLAIN" && root.source === "" && root.tag === undefined);
+}
+
+/** A mapping holds a merged member in its table, and again in the pieces of its text. */
+const MERGED_MEMBER_BYTES = 170;
 
 const JSON_TAG = /^(?:!|tag:yaml\.org,2002:(?:str|int|float|bool|null|map|seq))$/;
 const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 
 /** Converts the nodes of a document in their order, so that each alias finds its anchor. */
 class Converter {
-  readonly #lines: LineCounter;
+  readonly #yaml: YamlText;
   readonly #anchors = new Map<string, Converted>();
   /** The characters that aliases may still add. Nested ones multiply. */
   #aliasRoom = 4 * LENGTH_MAX;
 
-  constructor(lines: LineCounter) {
-    this.#lines = lines;
+  constructor(yaml: YamlText) {
+    this.#yaml = yaml;
   }
 
   convert(node: ParsedNode | null): Converted {
@@ -104,7 +90,7 @@ class Converter {
       ? { json: this.#scalar(node) }
       : isMap(node)
       ? this.#mapping(node)
-      : { json: `[${node.items.map((item) => this.convert(item).json)}]` };
+      : { json: `[${this.#join(node.items.map((item) => this.convert(item).json))}]` };
     if (node.anchor !== undefined) this.#anchors.set(node.anchor, converted);
     return converted;
   }
@@ -133,20 +119,23 @@ class Converter {
           merged.push(this.convert(part).members ?? this.#refuse(key, "<< needs a mapping"));
         }
       } else if (own.has(name)) this.#refuse(key, `The name ${JSON.stringify(name)} occurs twice`);
-      else own.set(name, { json: this.convert(value).json, line: this.#lineOf(key) });
+      else own.set(name, { json: this.convert(value).json, line: this.#yaml.lineOf(key) });
     }
-    for (const [name, member] of merged.flatMap((members) => [...members])) {
-      if (!own.has(name)) own.set(name, member);
+    for (const members of merged) {
+      this.#yaml.budget.take(members.size * MERGED_MEMBER_BYTES);
+      for (const [name, member] of members) if (!own.has(name)) own.set(name, member);
     }
     const texts = Array.from(own, ([name, { json }]) => `${JSON.stringify(name)}:${json}`);
-    return { json: `{${texts}}`, members: own };
+    return { json: `{${this.#join(texts)}}`, members: own };
   }
 
-  #lineOf({ range }: ParsedNode): number {
-    return this.#lines.linePos(range[0]).line;
+  /** Each level of nesting copies the text below it, with up to two bytes for a character. */
+  #join(texts: readonly string[]): string {
+    this.#yaml.budget.take(texts.reduce((bytes, text) => bytes + 2 * text.length, 0));
+    return texts.join();
   }
 
   #refuse(node: ParsedNode, reason: string): never {
-    throw new BadLine(this.#lineOf(node), reason);
+    throw new BadLine(this.#yaml.lineOf(node), reason);
   }
 }

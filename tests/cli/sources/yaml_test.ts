@@ -87,3 +87,33 @@ Deno.test("the parser of YAML needs no variable, and prints nothing for one", as
     assertEquals(stdout, '{"count":0,"leased":0,"format":"yaml"}\n', stderr);
   }
 });
+
+Deno.test("empty documents may surround the one that is read", () => {
+  const texts = [
+    "a: 1\n---",
+    "a: 1\r\n---\r\n",
+    "---\na: 1\n...\n---\n# the end\n...\n",
+    "---\n# licence\n---\na: 1\n--- # more\n---\n",
+  ];
+  for (const text of texts) assertEquals(read(text), ["a=1"], text);
+  assertEquals(read("---\n---\n"), []);
+  assertEquals(readYaml("---\n---\na: 1")[0]?.line, 3);
+});
+
+Deno.test("several documents are refused with the advice to sync their folder", () => {
+  for (const second of ["b: 1", "null", "''", "!!str", "{}", "|"]) {
+    const text = `a: 1\n---\n---\n${second}\n`;
+    assertEquals(assertThrows(() => read(text), BadLine, "raftkv sync FOLDER PREFIX").line, 3);
+  }
+});
+
+Deno.test("an unknown directive is not quoted", () => {
+  const { message } = assertThrows(() => read("%hunter2\n---\na: 1"), BadLine, "directive");
+  assertEquals(message.includes("hunter2"), false);
+});
+
+Deno.test("nesting that overflows the stack is refused as such", () => {
+  for (const text of [`a:\n${"- ".repeat(20_000)}1\nb: 1`, `a: ${"[".repeat(20_000)}`]) {
+    assertThrows(() => read(text), BadLine, "nested too deeply");
+  }
+});

@@ -1,0 +1,128 @@
+// Parses a YAML text into its documents, within a bound on memory, and with errors that quote no value.
+
+import process from "node:process";
+import {
+  Composer,
+  type CST,
+  type Document,
+  LineCounter,
+  type ParsedNode,
+  Parser,
+  type SchemaOptions,
+  type YAMLError,
+} from "yaml";
+import { BadLine } from "../failures.ts";
+import { MemoryBudget, TooComplex } from "./yaml_memory.ts";
+
+/** The longest text. It bounds the time to count tokens, and what a single token can take. */
+export const LENGTH_MAX = 8 * 2 ** 20;
+
+/** The reasons in place of messages that quote the input, which may be a secret. */
+const REASONS: Readonly<Record<string, string>> = {
+  BAD_DIRECTIVE: "Unknown directive; put a text that begins with % in quotes",
+  BAD_DQ_ESCAPE: "Unknown escape in double quotes; use single quotes",
+  TAG_RESOLVE_FAILED: "Unknown tag; put a text that begins with ! in quotes",
+};
+
+const TOO_DEEP = "The YAML file is nested too deeply: flatten it";
+
+/** A text that is small enough to be parsed. */
+export class YamlText {
+  /** The memory that is left after parsing. */
+  readonly budget: MemoryBudget;
+  readonly #text: string;
+  readonly #lines = new LineCounter();
+
+  /** @throws {TooComplex} if parsing it would take too much memory */
+  constructor(text: string, budget: MemoryBudget = new MemoryBudget()) {
+    if (text.length > LENGTH_MAX) {
+      throw new TooComplex(
+        1,
+        "The YAML file is larger than 8 MiB: split it, or convert it to JSON",
+      );
+    }
+    // The package does not take a carriage return alone for the end of a line.
+    this.#text = text.replace(/\r(?!\n)/g, "\n");
+    this.budget = budget;
+    budget.takeForParsing(this.#text);
+  }
+
+  /**
+   * Passes each document to a function, and keeps none. Of the warnings, only the first is there.
+   *
+   * @throws {BadLine} at the first error
+   * @throws {TooComplex} if the parser or the function overflows the stack
+   */
+  forEachDocument(onDocument: (document: Document.Parsed) => void, options?: SchemaOptions): void {
+    // The package reads two variables for each token, and prints the whole input if LOG_STREAM is set.
+    const { env } = process;
+    process.env = {};
+    try {
+      const tokens = untilError(new Parser(this.#lines.addNewLine).parse(this.#text));
+      const documents = newComposer(options).compose(tokens, true, this.#text.length);
+      withinStack(() => {
+        for (const document of documents) {
+          const [error] = document.errors;
+          if (error !== undefined) throw this.refusalOf(error);
+          onDocument(document);
+        }
+      });
+    } finally {
+      process.env = env;
+    }
+  }
+
+  /** Returns an error or a warning of the package as a refusal. */
+  refusalOf({ code, message, pos }: YAMLError): BadLine {
+    const { line } = this.#lines.linePos(pos[0]);
+    if (code === "RESOURCE_EXHAUSTION") return new TooComplex(line, TOO_DEEP);
+    return new BadLine(line, `Invalid YAML: ${REASONS[code] ?? message.split(/: |\n/)[0]}`);
+  }
+
+  /** Returns the line in which a node or document begins, counted from 1. */
+  lineOf({ range }: ParsedNode | Document.Parsed): number {
+    return this.#lines.linePos(range[0]).line;
+  }
+}
+
+/**
+ * Runs a function that descends into a document.
+ *
+ * @throws {TooComplex} if it overflows the stack
+ */
+export function withinStack<Result>(descend: () => Result): Result {
+  try {
+    return descend();
+  } catch (error) {
+    throw error instanceof RangeError ? new TooComplex(1, TOO_DEEP) : error;
+  }
+}
+
+type OnError = (...fault: [at: unknown, code: string, message: string, isWarning?: true]) => void;
+
+/**
+ * Returns a composer that records one error and one warning. Each takes a stack trace, a text can
+ * have millions, and the package has no option to limit them.
+ */
+function newComposer(options: SchemaOptions | undefined): Composer {
+  // Its own search for duplicate keys takes quadratic time.
+  const composer = new Composer({ ...options, uniqueKeys: false });
+  const record: OnError = Reflect.get(composer, "onError");
+  const recorded = new Set<boolean>();
+  const onError: OnError = (...fault) => {
+    const [, , , isWarning = false] = fault;
+    if (recorded.has(isWarning)) return;
+    record(...fault);
+    recorded.add(isWarning);
+  };
+  Reflect.set(composer, "onError", onError);
+  return composer;
+}
+
+/** Ends with the first error between documents, since those do not pass through `onError`. */
+function* untilError(tokens: Iterable<CST.Token>): Generator<CST.Token> {
+  for (const token of tokens) {
+    yield token;
+    if (token.type === "error") return;
+  }
+}

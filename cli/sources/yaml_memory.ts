@@ -1,0 +1,91 @@
+// An estimate of the memory that a YAML text will take, made before it is taken. The size of a text
+// says little: the parser needs 4 bytes for a character of prose, and 700 for one of `[[1]],`.
+
+import { CST, Lexer } from "yaml";
+import { BadLine } from "../failures.ts";
+
+/**
+ * The most that a text may take by the estimate. The runtime and the garbage that it has not yet
+ * collected come on top, and with them the worst shapes of text stay below 1.5 GiB for the process.
+ */
+const BYTES_MAX = 1_000_000_000;
+
+/**
+ * The bytes that the package holds for a token, in its syntax tree and its document together, as
+ * measured on the heap. An indicator also pays for its item, and for a collection that it may open.
+ */
+const TOKEN_BYTES: Readonly<Partial<Record<CST.TokenType, number>>> = {
+  "doc-start": 2_000,
+  "doc-end": 2_000,
+  "flow-seq-start": 1_300,
+  "flow-map-start": 1_300,
+  "explicit-key-ind": 850,
+  "comma": 750,
+  "seq-item-ind": 700,
+  "map-value-ind": 700,
+  "alias": 500,
+  "anchor": 250,
+  "tag": 250,
+  "block-scalar-header": 250,
+  "single-quoted-scalar": 170,
+  "double-quoted-scalar": 170,
+  "scalar": 170,
+};
+
+/** For a space, a line break, a comment or a closing bracket. */
+const OTHER_TOKEN_BYTES = 90;
+
+/** The package splits a scalar into its lines. */
+const SCALAR_LINE_BYTES = 170;
+
+/** The package joins a text in double quotes character by character. */
+const QUOTED_CHARACTER_BYTES = 34;
+
+/** The refusal of a text that may be valid, but would take too much memory or stack. */
+export class TooComplex extends BadLine {}
+
+/** Counts down the memory that one text may take. */
+export class MemoryBudget {
+  #bytes: number;
+
+  constructor(bytes: number = BYTES_MAX) {
+    this.#bytes = bytes;
+  }
+
+  /**
+   * Takes what parsing a text will need, without holding any of its tokens.
+   *
+   * @throws {TooComplex} if that is too much
+   */
+  takeForParsing(text: string): void {
+    let isScalar = false;
+    for (const token of new Lexer().lex(text)) {
+      // The text of a scalar follows a marker, and may look like any other token.
+      const type: CST.TokenType | null = isScalar ? null : CST.tokenType(token);
+      if (!isScalar) this.take((type && TOKEN_BYTES[type]) ?? OTHER_TOKEN_BYTES);
+      if (type === "double-quoted-scalar") this.take(token.length * QUOTED_CHARACTER_BYTES);
+      if (type !== "newline") this.take(lineBreaksIn(token) * SCALAR_LINE_BYTES);
+      isScalar = type === "scalar";
+    }
+  }
+
+  /**
+   * Takes a number of bytes.
+   *
+   * @throws {TooComplex} if fewer are left
+   */
+  take(bytes: number): void {
+    this.#bytes -= bytes;
+    if (this.#bytes >= 0) return;
+    throw new TooComplex(
+      1,
+      "The YAML file would take too much memory to read: split it, or convert it to JSON",
+    );
+  }
+}
+
+function lineBreaksIn(text: string): number {
+  let count = 0;
+  for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) count += 1;
+  return count;
+}
