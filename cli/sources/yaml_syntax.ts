@@ -1,0 +1,82 @@
+// Finds what makes a text invalid as YAML, whatever a program would make of its values.
+
+import { isAlias, isMap, isScalar, type ParsedNode } from "yaml";
+import { BadLine } from "../failures.ts";
+import { LineCounter } from "./pair.ts";
+import { YamlText } from "./yaml_documents.ts";
+import { TooComplex } from "./yaml_memory.ts";
+
+/** The first fault of a text. */
+export interface SyntaxFault {
+  /** Counted from 1. */
+  readonly line: number;
+  /** It quotes nothing of the text. */
+  readonly reason: string;
+}
+
+/**
+ * Returns why a text is not YAML; null if it is, or if it is too complex to check. It may have any
+ * number of documents, with any roots and tags. The function never throws.
+ */
+export function syntaxFaultOf(text: string): SyntaxFault | null {
+  const line = conflictLineOf(text);
+  if (line !== null) return { line, reason: "Invalid YAML: The file has conflict markers of git" };
+  try {
+    const yaml = new YamlText(text);
+    yaml.forEachDocument(
+      ({ contents }) => checkNode(contents, { yaml, anchors: new Set() }),
+      // The content of a tag such as !!binary is no matter of syntax.
+      { schema: "core", resolveKnownTags: false },
+    );
+    return null;
+  } catch (error) {
+    const isFault = error instanceof BadLine && !(error instanceof TooComplex);
+    return isFault ? { line: error.line, reason: error.message } : null;
+  }
+}
+
+/** The parser takes some conflicts for a text of several lines, and blames others on a later line. */
+function conflictLineOf(text: string): number | null {
+  const start = text.search(/^\uFEFF?<{7} /m);
+  const isConflict = start >= 0 && /^>{7} /m.test(text.slice(start));
+  return isConflict ? new LineCounter(text).lineAt(start) : null;
+}
+
+interface Scope {
+  readonly yaml: YamlText;
+  /** The anchors of the document so far. */
+  readonly anchors: Set<string>;
+}
+
+/** Throws for what the parser lets pass: an alias without an anchor, and a name that occurs twice. */
+function checkNode(node: ParsedNode | null, scope: Scope): void {
+  if (node === null) return;
+  const { yaml, anchors } = scope;
+  if (isAlias(node)) {
+    if (anchors.has(node.source)) return;
+    throw new BadLine(
+      yaml.lineOf(node),
+      "Invalid YAML: The alias has no anchor; put a text that begins with * in quotes",
+    );
+  }
+  if (node.anchor !== undefined) anchors.add(node.anchor);
+  if (isScalar(node)) return;
+  if (!isMap(node)) return node.items.forEach((item) => checkNode(item, scope));
+  const names = new Set<string>();
+  for (const { key, value } of node.items) {
+    const name = nameOf(key);
+    if (name !== null && names.has(name)) {
+      throw new BadLine(yaml.lineOf(key), "Invalid YAML: The name occurs twice in its mapping");
+    }
+    if (name !== null) names.add(name);
+    checkNode(key, scope);
+    checkNode(value, scope);
+  }
+}
+
+/** Returns a text that only equal keys share; null for a key that may repeat or is hard to compare. */
+function nameOf(key: ParsedNode): string | null {
+  if (!isScalar(key) || key.tag !== undefined) return null;
+  const mayRepeat = key.type === "PLAIN" && (key.source === "<<" || key.source === "");
+  return mayRepeat ? null : `${typeof key.value} ${key.source}`;
+}
