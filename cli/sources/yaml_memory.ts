@@ -8,7 +8,7 @@ import { BadLine } from "../failures.ts";
  * The most that a text may take by the estimate. The runtime and the garbage that it has not yet
  * collected come on top, and with them the worst shapes of text stay below 1.5 GiB for the process.
  */
-const BYTES_MAX = 1_000_000_000;
+const BYTES_MAX = 1_120_000_000;
 
 /**
  * The bytes that the package holds for a token, in its syntax tree and its document together, as
@@ -17,10 +17,10 @@ const BYTES_MAX = 1_000_000_000;
 const TOKEN_BYTES: Readonly<Partial<Record<CST.TokenType, number>>> = {
   "doc-start": 2_000,
   "doc-end": 2_000,
-  "flow-seq-start": 1_300,
-  "flow-map-start": 1_300,
+  "flow-seq-start": 1_500,
+  "flow-map-start": 1_500,
   "explicit-key-ind": 850,
-  "comma": 750,
+  "comma": 1_000,
   "seq-item-ind": 700,
   "map-value-ind": 700,
   "alias": 500,
@@ -34,6 +34,12 @@ const TOKEN_BYTES: Readonly<Partial<Record<CST.TokenType, number>>> = {
 
 /** For a space, a line break, a comment or a closing bracket. */
 const OTHER_TOKEN_BYTES = 90;
+
+/** A name at the end of its line has an empty value or opens a collection, without a token. */
+const UNWRITTEN_VALUE_BYTES = 260;
+
+/** A name of the least indentation becomes a pair, which a command holds in several forms. */
+const PAIR_BYTES = 200;
 
 /** The package splits a scalar into its lines. */
 const SCALAR_LINE_BYTES = 170;
@@ -58,14 +64,24 @@ export class MemoryBudget {
    * @throws {TooComplex} if that is too much
    */
   takeForParsing(text: string): void {
-    let isScalar = false;
+    let previous: CST.TokenType | null = null;
+    let indent = 0;
+    let indentMin = Infinity;
     for (const token of new Lexer().lex(text)) {
       // The text of a scalar follows a marker, and may look like any other token.
+      const isScalar: boolean = previous === "scalar";
       const type: CST.TokenType | null = isScalar ? null : CST.tokenType(token);
       if (!isScalar) this.take((type && TOKEN_BYTES[type]) ?? OTHER_TOKEN_BYTES);
       if (type === "double-quoted-scalar") this.take(token.length * QUOTED_CHARACTER_BYTES);
       if (type !== "newline") this.take(lineBreaksIn(token) * SCALAR_LINE_BYTES);
-      isScalar = type === "scalar";
+      if (type === "newline" && previous === "map-value-ind") this.take(UNWRITTEN_VALUE_BYTES);
+      if (type === "newline") indent = 0;
+      if (type === "space" && previous === "newline") indent = token.length;
+      if (type === "map-value-ind" && indent <= indentMin) {
+        indentMin = indent;
+        this.take(PAIR_BYTES);
+      }
+      if (type !== "space" && type !== "comment") previous = type;
     }
   }
 

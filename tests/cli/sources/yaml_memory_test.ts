@@ -6,11 +6,11 @@ import { MemoryBudget, TooComplex } from "../../../cli/sources/yaml_memory.ts";
 const ADVICE = "too much memory to read: split it, or convert it to JSON";
 
 /** A thousandth of the real budget, for a thousandth of the text. */
-const smallBudget = () => new MemoryBudget(1_000_000);
+const smallBudget = () => new MemoryBudget(1_120_000);
 
 Deno.test("YAML that would take too much memory is refused before it is parsed", () => {
   // The parser would refuse it for its depth.
-  assertThrows(() => readYaml(`a: ${"[".repeat(800_000)}`), TooComplex, ADVICE);
+  assertThrows(() => readYaml(`a: ${"[".repeat(900_000)}`), TooComplex, ADVICE);
 });
 
 Deno.test("whatever makes the parser take memory is counted", () => {
@@ -18,13 +18,14 @@ Deno.test("whatever makes the parser take memory is counted", () => {
     `a: [${"1,".repeat(1_200)}]`,
     `a: [${"[[[[]]]],".repeat(200)}]`,
     `a: [${"*a,".repeat(900)}]`,
-    `a:\n${"-\n".repeat(1_400)}`,
+    `a:\n${"-\n".repeat(1_500)}`,
     "?\n".repeat(1_400),
-    "a:\n".repeat(1_100),
+    "a:\n".repeat(850),
+    "a: 1\n".repeat(850),
     "---\n".repeat(600),
-    "#\n".repeat(6_000),
+    "#\n".repeat(7_000),
     `a: |\n x${"\n".repeat(7_000)} x`,
-    `a: "${"x".repeat(30_000)}"`,
+    `a: "${"x".repeat(35_000)}"`,
   ];
   for (const text of texts) {
     assertThrows(() => new YamlText(text, smallBudget()), TooComplex, ADVICE, text.slice(0, 9));
@@ -34,6 +35,7 @@ Deno.test("whatever makes the parser take memory is counted", () => {
 Deno.test("ordinary YAML of the greatest size is within the bound", () => {
   const units = [
     "service:\n  host: db.internal\n  port: 5432\n  # why\n  tags:\n    - backend\n",
+    'service:\n  host: db12345.internal\n  port: 5432\n  tags: [a, b]\n  env:\n    - name: "X"\n      value: nothing\n',
     "key123456: 1\n",
     `script: |\n${"  [1,2,3,4,5,6,7,8,9]\n".repeat(20)}`,
   ];
@@ -43,7 +45,7 @@ Deno.test("ordinary YAML of the greatest size is within the bound", () => {
 Deno.test("merges and nesting count against the memory that parsing leaves", () => {
   const members = Array.from({ length: 200 }, (_, at) => `k${at}: 1`);
   const texts = [
-    `a: ${"{<<: ".repeat(25)}{${members}}${"}".repeat(25)}`,
+    `a: ${"{<<: ".repeat(30)}{${members}}${"}".repeat(30)}`,
     `a: ${"[1,".repeat(100)}${"x".repeat(8_000)}${"]".repeat(100)}`,
   ];
   for (const text of texts) {

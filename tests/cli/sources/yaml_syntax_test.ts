@@ -41,6 +41,6 @@ Deno.test("a conflict is a fault even if it parses as one text", () => {
 });
 
 Deno.test("YAML that is too complex to check has no fault", () => {
-  const texts = ["[".repeat(800_000), "[".repeat(20_000), `${"- ".repeat(20_000)}1\n]`];
+  const texts = ["[".repeat(900_000), "[".repeat(20_000), `${"- ".repeat(20_000)}1\n]`];
   for (const text of texts) assertEquals(syntaxFaultOf(text), null);
 });
