@@ -41,6 +41,9 @@ const UNWRITTEN_VALUE_BYTES = 260;
 /** A name of the least indentation becomes a pair, which a command holds in several forms. */
 const PAIR_BYTES = 200;
 
+/** The first name of a list's item opens a mapping. */
+const ITEM_MAPPING_BYTES = 450;
+
 /** The package splits a scalar into its lines. */
 const SCALAR_LINE_BYTES = 170;
 
@@ -65,6 +68,7 @@ export class MemoryBudget {
    */
   takeForParsing(text: string): void {
     let previous: CST.TokenType | null = null;
+    let isInItem = false;
     let indent = 0;
     let indentMin = Infinity;
     for (const token of new Lexer().lex(text)) {
@@ -75,6 +79,8 @@ export class MemoryBudget {
       if (type === "double-quoted-scalar") this.take(token.length * QUOTED_CHARACTER_BYTES);
       if (type !== "newline") this.take(lineBreaksIn(token) * SCALAR_LINE_BYTES);
       if (type === "newline" && previous === "map-value-ind") this.take(UNWRITTEN_VALUE_BYTES);
+      if (type === "map-value-ind" && isInItem) this.take(ITEM_MAPPING_BYTES);
+      if (type === "map-value-ind" || type === "seq-item-ind") isInItem = type === "seq-item-ind";
       if (type === "newline") indent = 0;
       if (type === "space" && previous === "newline") indent = token.length;
       if (type === "map-value-ind" && indent <= indentMin) {

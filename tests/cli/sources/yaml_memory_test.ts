@@ -19,6 +19,7 @@ Deno.test("whatever makes the parser take memory is counted", () => {
     `a: [${"[[[[]]]],".repeat(200)}]`,
     `a: [${"*a,".repeat(900)}]`,
     `a:\n${"-\n".repeat(1_500)}`,
+    `a:\n${"  - a: 1\n".repeat(480)}`,
     "?\n".repeat(1_400),
     "a:\n".repeat(850),
     "a: 1\n".repeat(850),
