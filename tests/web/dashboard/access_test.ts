@@ -6,7 +6,7 @@ import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { needs } from "../../support/needs.ts";
-import { CLOSED } from "./scene.ts";
+import { CLOSED, submitsOnEnter } from "./scene.ts";
 
 needs("chromium").test("an operator creates a role and a token, and revokes it", async () => {
   await using site = new InProcessCluster();
@@ -65,4 +65,19 @@ needs("chromium").test("an operator creates a role and a token, and revokes it",
   await page.waitFor(CLOSED);
   assertEquals((await auth.roles()).map(({ name }) => name), ["root"]);
   assertEquals(page.errors, []);
+});
+
+needs("chromium").test("Enter beside the prefixes of a role does not save it", async () => {
+  await using site = new InProcessCluster();
+  const { url } = await site.start(site.closed);
+  await using page = await BrowserPage.open(`${url}/`);
+  await page.fill("Token", site.root);
+  for (const name of ["Sign in", "Access", "New role"]) await page.click(name);
+  await page.fill("Name", "shop");
+  assertFalse(await submitsOnEnter(page));
+  await page.fill("Prefixes to write", "shop/");
+  for (const key of ["Enter", "x", "Tab"]) await page.press(key);
+  assertFalse(await submitsOnEnter(page));
+  await page.click("Save");
+  await page.shows("#roles", /shop\/\s+x/);
 });

@@ -8,7 +8,7 @@ import { hrefOfKey } from "../../../web/dashboard/route.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { needs } from "../../support/needs.ts";
-import { CLOSED, EDITOR } from "./scene.ts";
+import { CLOSED, EDITOR, submitsOnEnter } from "./scene.ts";
 
 interface Scene {
   readonly kv: Client;
@@ -135,6 +135,41 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await page.waitFor(CLOSED);
     assertEquals((await kv.get("phone"))?.value, "1");
     await page.emulate({ width: 1360 });
+  },
+
+  async "Enter in a field beside a document does not save it"(scene) {
+    const { kv, page } = scene;
+    await edit(scene, "draft", "a:");
+    await press(page, "End Enter Tab b");
+    assertFalse(await submitsOnEnter(page));
+    await page.click("Find");
+    for (const name of ["Replace", "regexp", "After a time"]) {
+      await page.click(name);
+      assertFalse(await submitsOnEnter(page), name);
+    }
+    await page.fill("Time to live", "5");
+    assertFalse(await submitsOnEnter(page));
+    await page.press("Tab");
+    assertFalse(await submitsOnEnter(page));
+    await press(page, "Tab Tab");
+    assert(await submitsOnEnter(page));
+    await page.waitFor(CLOSED);
+    assertEquals((await kv.get("draft"))?.value, "a:\n");
+
+    await page.click("New key");
+    await page.fill("Key", "unfinished");
+    assertFalse(await submitsOnEnter(page));
+    await page.click("Cancel");
+  },
+
+  async "Enter submits a dialog that holds no document"({ kv, page, show }) {
+    await kv.put("original", "text");
+    await show(hrefOfKey("original"));
+    await page.shows("#key h2", /original/);
+    await page.click("Copy…");
+    await page.fill("New name", "twin");
+    assert(await submitsOnEnter(page));
+    await page.shows("#key h2", /twin/);
   },
 
   async "a key is copied and renamed with its bytes and expiry, and overwrites none"(scene) {

@@ -24,6 +24,13 @@ export const CLOSED = `!document.querySelector("dialog")`;
 /** The expression for the shadow root of the editor. */
 export const EDITOR = `document.querySelector(".code-field section")?.shadowRoot`;
 
+/** Presses Enter, and returns whether that has submitted a form. */
+export async function submitsOnEnter(page: BrowserPage): Promise<boolean> {
+  await page.evaluate(`window.isSubmitted = false; onsubmit = () => { isSubmitted = true; }; null`);
+  await page.press("Enter");
+  return await page.evaluate("isSubmitted");
+}
+
 /** Writes a multiple of 1,000 keys into 200 folders below `many/`. */
 export async function fill({ client }: ServedNode, keys: number): Promise<void> {
   const write = (first: number) => {

@@ -1,6 +1,6 @@
 // The question before a change.
 
-import type { ComponentChildren, JSX } from "preact";
+import type { ComponentChildren, JSX, TargetedKeyboardEvent } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { Commit } from "../api/store.ts";
 import { Form, type FormFields } from "./form.tsx";
@@ -37,6 +37,7 @@ export function Dialog(
       aria-label={title}
       onClose={onClose}
       onInput={dropRepeat}
+      onKeyDown={preventImplicitSubmission}
     >
       <Form class="stack" onSubmit={(fields) => change && run((key) => change(key, fields))}>
         <h2>{title}</h2>
@@ -49,4 +50,13 @@ export function Dialog(
       </Form>
     </dialog>
   );
+}
+
+/**
+ * Keeps Enter in a field from submitting a dialog that holds a text of several lines. Whoever
+ * indents with Tab leaves that text unawares, and means the next Enter as a line break.
+ */
+function preventImplicitSubmission(event: TargetedKeyboardEvent<HTMLDialogElement>): void {
+  if (event.key !== "Enter" || !(event.target as Element).matches("input, select")) return;
+  if (event.currentTarget.querySelector("textarea, .code-field")) event.preventDefault();
 }
