@@ -13,7 +13,13 @@ import {
 import { jsonLanguage } from "@codemirror/lang-json";
 import { yamlLanguage } from "@codemirror/lang-yaml";
 import { bracketMatching } from "@codemirror/language";
-import { openSearchPanel, search, searchKeymap } from "@codemirror/search";
+import {
+  openSearchPanel,
+  search,
+  searchKeymap,
+  SearchQuery,
+  setSearchQuery,
+} from "@codemirror/search";
 import { Compartment, EditorState, type Extension } from "@codemirror/state";
 import {
   EditorView,
@@ -22,18 +28,30 @@ import {
   lineNumbers,
   placeholder,
 } from "@codemirror/view";
-import type { CodeEditor, Content, EditorOptions } from "../dashboard/keys/code_editor.ts";
+import type {
+  CodeEditor,
+  Content,
+  EditorOptions,
+} from "../dashboard/keys/code_editor.ts";
 import { markMistake, MISTAKE_MARK, mistakeIn } from "./mistakes.ts";
 import { THEME } from "./theme.ts";
 
-const LANGUAGES = { json: jsonLanguage, yaml: yamlLanguage, plain: [] } as const;
+const LANGUAGES = {
+  json: jsonLanguage,
+  yaml: yamlLanguage,
+  plain: [],
+} as const;
 
 /** The pause in typing after which the text is checked. */
 const CHECK_DELAY_MS = 300;
 
 const KEYS = keymap.of([
   // The usual command also removes the white space around the cursor.
-  { key: "Enter", run: insertNewlineKeepIndent, shift: insertNewlineKeepIndent },
+  {
+    key: "Enter",
+    run: insertNewlineKeepIndent,
+    shift: insertNewlineKeepIndent,
+  },
   ...searchKeymap,
   ...historyKeymap,
   ...defaultKeymap,
@@ -52,6 +70,25 @@ const TYPING_OVER_SELECTION = EditorView.domEventHandlers({
     return true;
   },
 });
+
+/**
+ * Find and Replace, in which a backslash escapes only with "regexp". CodeMirror's panel leaves
+ * `literal` out of its queries, so each is followed by one that has it.
+ */
+const SEARCH: Extension = [
+  search({ top: true, literal: true }),
+  EditorState.transactionExtender.of(({ effects }) => {
+    const query = effects.findLast((effect) => effect.is(setSearchQuery))
+      ?.value;
+    if (query === undefined) return null;
+    const { test: _, ...fields } = query;
+    return {
+      effects: setSearchQuery.of(
+        new SearchQuery({ ...fields, literal: !query.regexp }),
+      ),
+    };
+  }),
+];
 
 /** Creates an empty editor that fills an element. */
 export function createEditor(
@@ -74,7 +111,13 @@ export function createEditor(
   }
 
   const fixed: Extension = [
-    [lineNumbers(), highlightSpecialChars(), history(), bracketMatching(), search({ top: true })],
+    [
+      lineNumbers(),
+      highlightSpecialChars(),
+      history(),
+      bracketMatching(),
+      SEARCH,
+    ],
     [EditorView.lineWrapping, KEYS, TYPING_OVER_SELECTION, MISTAKE_MARK, THEME],
     EditorView.contentAttributes.of({ "aria-label": label, tabindex: "0" }),
     EditorView.updateListener.of(({ docChanged, state }) => {
@@ -87,11 +130,17 @@ export function createEditor(
 
   return {
     show(content) {
-      const chosen = [LANGUAGES[content.syntax], placeholder(content.placeholder)];
+      const chosen = [
+        LANGUAGES[content.syntax],
+        placeholder(content.placeholder),
+      ];
       if (content.text !== shown?.text) {
         const extensions = [fixed, settings.of(chosen)];
         view.setState(EditorState.create({ doc: content.text, extensions }));
-      } else if (content.syntax !== shown.syntax || content.placeholder !== shown.placeholder) {
+      } else if (
+        content.syntax !== shown.syntax ||
+        content.placeholder !== shown.placeholder
+      ) {
         view.dispatch({ effects: settings.reconfigure(chosen) });
       } else return;
       shown = content;

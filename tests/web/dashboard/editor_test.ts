@@ -172,6 +172,29 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await page.shows("#key h2", /twin/);
   },
 
+  async "Find and Replace take backslashes as typed, except with regexp"(scene) {
+    const { page } = scene;
+    const text = "a\\nb a\nb \\\\";
+    const cases = [
+      ["found", "a\\nb", "x", ["replace all"], "x a\nb \\\\"],
+      ["inserted", "\\\\", "\\t\\r\\n\\\\$&", ["next", "replace"], "a\\nb a\nb \\t\\r\\n\\\\$&"],
+      ["escaped", "(a)\\nb", "$1\\t", ["regexp", "replace all"], "a\\nb a\t \\\\"],
+      ["switched", "a\\nb", "\\t", ["regexp", "regexp", "replace all"], "\\t a\nb \\\\"],
+    ] as const;
+    for (const [key, sought, replacement, clicks, expected] of cases) {
+      await edit(scene, key, text);
+      for (const key of ["Control+f", ...sought]) await page.press(key);
+      await page.fill("Replace", replacement);
+      for (const name of clicks) await page.click(name);
+      assertEquals(await save(scene, key), expected);
+    }
+
+    await edit(scene, "selected", text);
+    await press(page, `${"Shift+ArrowRight ".repeat(4)}Control+f`);
+    await page.click("replace all");
+    assertEquals(await save(scene, "selected"), " a\nb \\\\");
+  },
+
   async "a key is copied and renamed with its bytes and expiry, and overwrites none"(scene) {
     const { kv, page, show } = scene;
     await kv.put("taken", "theirs");
