@@ -19,6 +19,14 @@ interface Scene {
 
 const DOCUMENT = JSON.stringify(Array.from({ length: 1_200 }, (_, at) => `item ${at}`), null, 2);
 
+/** The expression that holds if nothing hides the first changed line of a conflict. */
+const SHOWS_CHANGE =
+  `[...document.querySelectorAll("dialog :is(del, ins)")].slice(0, 1).some((part) => {
+  const { left, top } = part.getBoundingClientRect();
+  const height = parseFloat(getComputedStyle(part).lineHeight);
+  return [1, height - 1].every((down) => document.elementFromPoint(left + 1, top + down) === part);
+})`;
+
 /** Stores a text, opens it, and waits until the editor has the focus. */
 async function edit({ kv, page, show }: Scene, key: string, text: string): Promise<void> {
   await kv.put(key, text);
@@ -193,6 +201,27 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await press(page, `${"Shift+ArrowRight ".repeat(4)}Control+f`);
     await page.click("replace all");
     assertEquals(await save(scene, "selected"), " a\nb \\\\");
+  },
+
+  async "a conflict has its first changed line in view, on any screen"(scene) {
+    const { kv, page } = scene;
+    const text = Array.from({ length: 900 }, (_, at) => `${at} ${"word ".repeat(40)}`).join("\n");
+    const changed = text.replace("\n800 ", "\nearly ").replace("\n850 ", "\nlate ");
+    const screens = [{ width: 375, height: 667 }, { width: 667, height: 375 }, { width: 1360 }];
+    for (const screen of screens) {
+      const key = `contested${screen.width}`;
+      await page.emulate(screen);
+      await edit(scene, key, text);
+      await page.press("x");
+      await kv.put(key, changed);
+      await page.shows("dialog pre", /^\s*… 800 unchanged lines …\n− 800 .*\n\+ early [^]*\+ late/);
+      await page.waitFor(SHOWS_CHANGE);
+      await page.press("Escape");
+      await page.waitFor(CLOSED);
+      await page.click("Edit");
+      await page.waitFor(`${EDITOR}?.activeElement && ${SHOWS_CHANGE}`);
+      await page.click("Cancel");
+    }
   },
 
   async "a key is copied and renamed with its bytes and expiry, and overwrites none"(scene) {

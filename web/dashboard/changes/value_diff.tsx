@@ -11,22 +11,23 @@ import { SHOWN_LENGTH_MAX } from "../keys/value_view.tsx";
 
 /** Values that differ in more lines are shown one after the other. */
 const EDITS_MAX = 500;
-/** The unchanged lines that are shown before and after a change. */
 const CONTEXT_LINES = 10;
 const PART_LENGTH_MIN = 2_000;
 const SIGNS = { added: ["ins", "+"], removed: ["del", "−"], kept: ["span", " "] } as const;
 
 /** Shows the lines, lease and encoding that differ. Null stands for a key that does not exist. */
 export function ValueDiff(
-  { name, before, after }: {
+  { name, before, after, contextLines = CONTEXT_LINES }: {
     readonly name: string;
     readonly before: Entry | null;
     readonly after: Entry | null;
+    /** The unchanged lines that are shown before and after a change. */
+    readonly contextLines?: number;
   },
 ): JSX.Element {
   const lines = useMemo(
-    () => compared(linesOf(before, name), linesOf(after, name)),
-    [before?.modRevision, after?.modRevision],
+    () => compared(linesOf(before, name), linesOf(after, name), { contextLines }),
+    [before?.modRevision, after?.modRevision, contextLines],
   );
   const isDump = useMemo(
     () => [before, after].some((entry) => entry && formOf(entry, name) === "bytes"),
@@ -44,13 +45,17 @@ export function ValueDiff(
   );
 }
 
-function compared(old: string[], next: string[]): JSX.Element[] {
+function compared(
+  old: string[],
+  next: string[],
+  { contextLines }: { readonly contextLines: number },
+): JSX.Element[] {
   const parts = diffArrays(old, next, { maxEditLength: EDITS_MAX }) ??
     [{ value: old, removed: true, added: false }, { value: next, removed: false, added: true }];
   const lengthMax = Math.max(PART_LENGTH_MIN, Math.floor(SHOWN_LENGTH_MAX / parts.length));
   return parts.map(({ value, added, removed }, at) => {
     const [Tag, sign] = SIGNS[added ? "added" : removed ? "removed" : "kept"];
-    const lines = added || removed ? value : abridged(value);
+    const lines = added || removed ? value : abridged(value, contextLines);
     const text = lines.map((line) => `${sign} ${line}`).join("\n");
     return <Tag key={at}>{shortened(text, lengthMax)}</Tag>;
   });
@@ -60,8 +65,8 @@ function linesOf(entry: Entry | null, key: string): string[] {
   return entry === null ? [] : display(entry, formOf(entry, key)).split("\n");
 }
 
-function abridged(unchanged: string[]): string[] {
-  const count = unchanged.length - 2 * CONTEXT_LINES;
-  if (count < CONTEXT_LINES) return unchanged;
-  return unchanged.toSpliced(CONTEXT_LINES, count, `… ${counted(count, "unchanged line")} …`);
+function abridged(unchanged: string[], contextLines: number): string[] {
+  const count = unchanged.length - 2 * contextLines;
+  if (count < contextLines) return unchanged;
+  return unchanged.toSpliced(contextLines, count, `… ${counted(count, "unchanged line")} …`);
 }

@@ -1,7 +1,7 @@
 // The dialog that writes a key, unless somebody else has changed it meanwhile.
 
 import type { JSX } from "preact";
-import { useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { databaseOf } from "@raftkv/core/deno-kv";
 import { type Commit, commit, type Entry } from "../api/store.ts";
 import { ValueDiff } from "../changes/value_diff.tsx";
@@ -30,6 +30,10 @@ export function Editor({ name, isNew, latest, onClose }: Subject & {
   const { base, typedKey, source, draft, expiry = base?.lease ? "lease" : "never" } = edit;
   const key = isNew ? maybeKeyOfText(typedKey, name) : name;
   const { delimiter } = useSession().route;
+  const hasConflict = latest?.modRevision !== base?.modRevision;
+  const conflict = useRef<HTMLDivElement>(null);
+  // On a small screen, the fields push the notice out of the window.
+  useEffect(() => void conflict.current?.scrollIntoView({ block: "nearest" }), [hasConflict]);
 
   async function save(idempotencyKey: string, fields: FormFields): Promise<Commit> {
     const key = isNew ? keyOfText(typedKey, name) : name;
@@ -69,10 +73,10 @@ export function Editor({ name, isNew, latest, onClose }: Subject & {
         onChoose={(expiry) => update({ expiry })}
       />
       {expiry === "ttl" && <DurationField label="Time to live" />}
-      {latest?.modRevision !== base?.modRevision && (
-        <div class="notice warning stack">
+      {hasConflict && (
+        <div ref={conflict} class="notice warning stack">
           <p role="alert">This key was {latest ? "changed" : "deleted"} while you were editing:</p>
-          <ValueDiff name={name} before={base} after={latest} />
+          <ValueDiff name={name} before={base} after={latest} contextLines={0} />
           <button type="button" onClick={() => update({ base: latest })}>
             Let my value replace it
           </button>
