@@ -28,11 +28,7 @@ import {
   lineNumbers,
   placeholder,
 } from "@codemirror/view";
-import type {
-  CodeEditor,
-  Content,
-  EditorOptions,
-} from "../dashboard/keys/code_editor.ts";
+import type { CodeEditor, Content, EditorOptions } from "../dashboard/keys/code_editor.ts";
 import { markMistake, MISTAKE_MARK, mistakeIn } from "./mistakes.ts";
 import { THEME } from "./theme.ts";
 

@@ -224,6 +224,16 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     }
   },
 
+  async "a conflict of very many lines begins at the first that differs"(scene) {
+    const { kv, page } = scene;
+    const lines = Array.from({ length: 2_000 }, (_, at) => `line ${at}`);
+    await edit(scene, "rewritten", lines.join("\n"));
+    await kv.put("rewritten", lines.map((line, at) => at < 900 ? line : `${line}!`).join("\n"));
+    await page.shows("dialog pre", /^\s*… 900 unchanged lines …\n− line 900\n[^]*\+ line 900!/);
+    await page.waitFor(SHOWS_CHANGE);
+    await page.click("Cancel");
+  },
+
   async "a key is copied and renamed with its bytes and expiry, and overwrites none"(scene) {
     const { kv, page, show } = scene;
     await kv.put("taken", "theirs");

@@ -1,6 +1,6 @@
 // The difference of two values, line by line.
 
-import { diffArrays } from "diff";
+import { type ArrayChange, diffArrays } from "diff";
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import { denoKeyOf } from "@raftkv/core/deno-kv";
@@ -9,7 +9,7 @@ import { counted, shortened } from "../format.ts";
 import { display, ENCODINGS, formOf } from "../keys/value.ts";
 import { SHOWN_LENGTH_MAX } from "../keys/value_view.tsx";
 
-/** Values that differ in more lines are shown one after the other. */
+/** Values that differ in more lines are shown one after the other, from their first difference. */
 const EDITS_MAX = 500;
 const CONTEXT_LINES = 10;
 const PART_LENGTH_MIN = 2_000;
@@ -50,8 +50,7 @@ function compared(
   next: string[],
   { contextLines }: { readonly contextLines: number },
 ): JSX.Element[] {
-  const parts = diffArrays(old, next, { maxEditLength: EDITS_MAX }) ??
-    [{ value: old, removed: true, added: false }, { value: next, removed: false, added: true }];
+  const parts = diffArrays(old, next, { maxEditLength: EDITS_MAX }) ?? coarseParts(old, next);
   const lengthMax = Math.max(PART_LENGTH_MIN, Math.floor(SHOWN_LENGTH_MAX / parts.length));
   return parts.map(({ value, added, removed }, at) => {
     const [Tag, sign] = SIGNS[added ? "added" : removed ? "removed" : "kept"];
@@ -59,6 +58,16 @@ function compared(
     const text = lines.map((line) => `${sign} ${line}`).join("\n");
     return <Tag key={at}>{shortened(text, lengthMax)}</Tag>;
   });
+}
+
+function coarseParts(old: string[], next: string[]): Omit<ArrayChange<string>, "count">[] {
+  let same = 0;
+  while (same < old.length && old[same] === next[same]) same++;
+  return [
+    { value: old.slice(0, same), removed: false, added: false },
+    { value: old.slice(same), removed: true, added: false },
+    { value: next.slice(same), removed: false, added: true },
+  ].filter(({ value }) => value.length > 0);
 }
 
 function linesOf(entry: Entry | null, key: string): string[] {
