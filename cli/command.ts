@@ -1,6 +1,7 @@
 // The definition of a command: its arguments, flags and help, and the function that runs it.
 
 import type { Output } from "./terminal/output.ts";
+import type { Job } from "./terminal/streams.ts";
 import type { CliContext } from "./context.ts";
 import type { CommonFlag } from "./parse/common_flags.ts";
 
@@ -57,6 +58,8 @@ export interface LeafCommand extends Described {
   readonly examples?: readonly Example[];
   /** Advice by each flag that it lacks, under `arguments` for too many, and `missing` for too few. */
   readonly mistakes?: Readonly<Record<string, string>>;
+  /** Its purpose, or a function that finds it for a command line; `change` if not given. */
+  readonly job?: JobOf<string, string>;
   /**
    * Handles a wrong command line instead of the program, and resolves to the exit code; returns
    * null to let the program fail.
@@ -68,6 +71,10 @@ export interface LeafCommand extends Described {
   readonly run: Run<string, string>;
 }
 
+type JobOf<Switch extends string, Option extends string> =
+  | Job
+  | ((invocation: Invocation<Switch, Option>) => Job);
+
 type Run<Switch extends string, Option extends string> = (
   invocation: Invocation<Switch, Option>,
   ...positionals: string[]
@@ -75,8 +82,9 @@ type Run<Switch extends string, Option extends string> = (
 
 /** Returns a command. The compiler refuses it if `run` reads a flag that `flags` does not list. */
 export function defineCommand<const F extends Flag = never>(
-  command: Omit<LeafCommand, "flags" | "run"> & {
+  command: Omit<LeafCommand, "flags" | "job" | "run"> & {
     readonly flags?: readonly F[] | (() => Promise<readonly F[]>);
+    readonly job?: NoInfer<JobOf<SwitchName<F>, OptionName<F>>>;
     readonly run: NoInfer<Run<SwitchName<F>, OptionName<F>>>;
   },
 ): LeafCommand {

@@ -25,7 +25,7 @@ export interface Sink {
   write(text: string | Uint8Array): Promise<void>;
 }
 
-/** The end of the output's reader; the program then ends without an error. */
+/** The end of the output's reader; a command that only prints then ends, and others continue. */
 export class OutputClosed extends Error {
   /** Always `OutputClosed`. */
   override readonly name = "OutputClosed";

@@ -18,6 +18,7 @@ import { UsageError } from "./failures.ts";
 import { withSubject } from "./refusals.ts";
 import { describeCommand, describeProgram, helpWidthOf } from "./terminal/help.ts";
 import { Output } from "./terminal/output.ts";
+import { Streams } from "./terminal/streams.ts";
 import { type CliContext, OutputClosed } from "./context.ts";
 
 /** Runs the program to its end and returns the exit code; never rejects. */
@@ -25,17 +26,19 @@ export function run(context: CliContext): Promise<number> {
   return runLine(context, context.args);
 }
 
-async function runLine(context: CliContext, args: readonly string[]): Promise<number> {
+async function runLine(given: CliContext, args: readonly string[]): Promise<number> {
+  const streams = new Streams(given);
+  const { context } = streams;
   // Before the line is parsed, because its errors are written as JSON, too.
-  const output = new Output(context, { isJson: args.includes("--json") });
+  const output = new Output(streams, { isJson: args.includes("--json") });
   try {
     if (args === context.args) await checkRuntime(context, output);
     const translated = await translationOf(args);
     return await (translated === null
       ? dispatch(args, { context, output })
-      : runLine(context, translated));
+      : runLine(given, translated));
   } catch (error) {
-    if (error instanceof OutputClosed) return EXIT.ok;
+    if (error instanceof OutputClosed && streams.job === "print") return EXIT.ok;
     try {
       return await output.fail(error);
     } catch {
@@ -106,6 +109,8 @@ async function dispatch(
   const warning = ignoredAddressWarning(rest) ?? await splitTimeWarning(command, rest);
   if (warning !== null) await output.note(warning);
   const invocation = { ...parsed, output, context, loadCommands };
+  const { job = "change" } = command;
+  output.streams.job = typeof job === "function" ? job(invocation) : job;
   try {
     return await command.run(invocation, ...parsed.positionals);
   } catch (error) {

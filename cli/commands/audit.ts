@@ -35,6 +35,7 @@ export const auditCommand: Command = {
       flags: [{ name: "since", value: "WHEN", summary: "print only the lines from then on" }],
       details: [MOMENT_HELP],
       examples: [{ line: "raftkv audit log", meaning: "Print the recorded changes" }],
+      job: "print",
       run: log,
     }),
     defineCommand({
@@ -42,6 +43,7 @@ export const auditCommand: Command = {
       summary: "Show who last changed a key",
       usage: "KEY",
       arity: [1, 1],
+      job: "print",
       run: key,
     }),
   ],

@@ -5,6 +5,7 @@ import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure } from "../failures.ts";
+import { showToken } from "../terminal/show_token.ts";
 
 /** Enables and disables authentication. */
 export const authCommand: Command = {
@@ -34,6 +35,7 @@ export const authCommand: Command = {
         line: "raftkv auth status",
         meaning: "Show whether tokens are required, and your own",
       }],
+      job: "print",
       run: status,
     }),
   ],
@@ -48,7 +50,7 @@ async function enable(invocation: Invocation): Promise<ExitCode> {
       .catch(explainTaken);
     ({ token } = created);
     // Before authentication is enabled: if the output fails, nobody is locked out.
-    await output.result({ json: created, text: token });
+    await showToken(created, { client, output });
     await output.note("this is the root token; it is not shown again");
   }
   await using root = connectFor(invocation, { token });

@@ -20,6 +20,7 @@ export const completionCommand: Command = {
         line: "raftkv completion bash > raftkv.bash",
         meaning: "Write the script to a file",
       }],
+      job: "print",
       run: (invocation) => print(invocation, "bash"),
     }),
     defineCommand({
@@ -28,6 +29,7 @@ export const completionCommand: Command = {
       details: [
         "Add source <(raftkv completion zsh) to ~/.zshrc, after compinit.",
       ],
+      job: "print",
       run: (invocation) => print(invocation, "zsh"),
     }),
     defineCommand({
@@ -37,6 +39,7 @@ export const completionCommand: Command = {
         line: "raftkv completion fish > ~/.config/fish/completions/raftkv.fish",
         meaning: "Enable completion in fish",
       }],
+      job: "print",
       run: (invocation) => print(invocation, "fish"),
     }),
   ],

@@ -18,6 +18,7 @@ export const countCommand: Command = defineCommand({
     { line: "raftkv count", meaning: "Count all keys" },
     { line: "raftkv count db. --at 10m", meaning: "Count the keys of db. as of ten minutes ago" },
   ],
+  job: "print",
   run: count,
 });
 

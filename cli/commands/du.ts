@@ -43,6 +43,7 @@ export const duCommand: Command = defineCommand({
     { line: "raftkv du", meaning: "Find the largest part of the store" },
     { line: "raftkv du app/ --sort name", meaning: "List the folders and keys in app/" },
   ],
+  job: "print",
   run: du,
 });
 

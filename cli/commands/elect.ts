@@ -25,6 +25,8 @@ export const electCommand: Command = defineCommand({
     { line: "raftkv elect cron host-1 -- ./cron.sh", meaning: "Run cron.sh on one host at a time" },
     { line: "raftkv elect cron", meaning: "Show who is elected" },
   ],
+  // Without a program, only the reader could learn that it is held.
+  job: ({ positionals }) => positionals.length > 2 ? "change" : "print",
   run: elect,
 });
 

@@ -36,6 +36,7 @@ export const exportCommand: Command = defineCommand({
     { line: "raftkv export --deno-kv copy.sqlite3", meaning: "Write a file for Deno.openKv" },
   ],
   mistakes: { arguments: "to write a file, use raftkv export [PREFIX] > FILE" },
+  job: ({ flags }) => flags.get("deno-kv") === undefined ? "print" : "change",
   run: async (invocation) => {
     const location = invocation.flags.get("deno-kv");
     if (location === undefined) return await exportPairs(invocation);

@@ -44,6 +44,7 @@ export const getCommand: Command = defineCommand({
   mistakes: {
     arguments: "get reads one key; raftkv list PREFIX reads several",
   },
+  job: "print",
   run: get,
 });
 

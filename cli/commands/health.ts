@@ -48,6 +48,7 @@ export const healthCommand: Command = defineCommand({
       meaning: "Fail if writes fail or data is at risk, for example in a cron job",
     },
   ],
+  job: "check",
   run: health,
 });
 

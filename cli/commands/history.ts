@@ -39,6 +39,7 @@ export const historyCommand: Command = defineCommand({
     DENO_KEY_HELP,
   ],
   examples: [{ line: "raftkv history db.host", meaning: "Show when the key had which value" }],
+  job: "print",
   run: history,
 });
 

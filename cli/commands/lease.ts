@@ -55,6 +55,7 @@ export const leaseCommand: Command = {
         line: "raftkv lease show 12",
         meaning: "Show the remaining time of the lease and its keys",
       }],
+      job: "print",
       run: show,
     }),
     defineCommand({
@@ -63,6 +64,7 @@ export const leaseCommand: Command = {
       ignoresArgument: true,
       flags: [{ name: "long", summary: "print times and keys also into a pipe" }],
       details: ["A pipe gets the ids alone, unless --long or --json is given."],
+      job: "print",
       run: list,
     }),
   ],

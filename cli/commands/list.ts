@@ -32,6 +32,7 @@ export const listCommand: Command = defineCommand({
     { line: "raftkv list", meaning: "List all keys" },
     { line: "raftkv list db. --limit 10", meaning: "List up to ten keys that start with db." },
   ],
+  job: "print",
   run: list,
 });
 

@@ -35,6 +35,8 @@ export const lockCommand: Command = defineCommand({
       meaning: "Skip it if the lock is held",
     },
   ],
+  // Without a program, only the reader could learn that it is held.
+  job: ({ positionals }) => positionals.length > 1 ? "change" : "print",
   run: lock,
 });
 

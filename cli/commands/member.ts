@@ -25,6 +25,7 @@ export const memberCommand: Command = {
       name: "list",
       summary: "List the members",
       examples: [{ line: "raftkv member list", meaning: "Show the members and their roles" }],
+      job: "print",
       run: list,
     }),
     defineCommand({

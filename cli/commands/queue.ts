@@ -21,6 +21,7 @@ export const queueCommand: Command = {
       name: "list",
       summary: "List the queues with their backlogs and failures",
       examples: [{ line: "raftkv queue list", meaning: "Find queues that are stuck or failing" }],
+      job: "print",
       run: async (invocation) => await (await views()).list(invocation),
     }),
     defineCommand({
@@ -30,6 +31,7 @@ export const queueCommand: Command = {
       arity: [1, 1],
       flags: [{ name: "limit", value: "N", summary: "the most failed messages; 20 by default" }],
       examples: [{ line: "raftkv queue show default", meaning: "See why messages have failed" }],
+      job: "print",
       run: async (invocation, database) => await (await views()).show(invocation, database),
     }),
     defineCommand({

@@ -52,6 +52,7 @@ export const roleCommand: Command = {
       name: "list",
       summary: "List the roles and their permissions",
       ignoresArgument: true,
+      job: "print",
       run: list,
     }),
   ],

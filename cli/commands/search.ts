@@ -35,6 +35,7 @@ export const searchCommand: Command = defineCommand({
     { line: "raftkv search postgres", meaning: "Find postgres in all keys and values" },
     { line: "raftkv search host db. --skip-values", meaning: "Find host in the keys below db." },
   ],
+  job: "print",
   run: search,
 });
 

@@ -53,6 +53,7 @@ export const snapshotCommand: Command = {
         line: "raftkv snapshot list /var/lib/raftkv-backups --latest",
         meaning: "Find the backup to restore",
       }],
+      job: "print",
       run: async (invocation, directory) =>
         (await import("./snapshot/list.ts")).list(invocation, directory),
     }),
@@ -87,6 +88,7 @@ export const snapshotCommand: Command = {
         line: "raftkv snapshot inspect monday.backup",
         meaning: "Check a backup and show its content",
       }],
+      job: "check",
       run: async (invocation, path) =>
         (await import("./snapshot/restore.ts")).inspect(invocation, path),
     }),

@@ -31,6 +31,7 @@ export const statusCommand: Command = defineCommand({
       meaning: "Show the cluster as one node sees it",
     },
   ],
+  job: "print",
   run: status,
 });
 

@@ -6,6 +6,7 @@ import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
 import { printable } from "../terminal/printable.ts";
+import { showToken } from "../terminal/show_token.ts";
 import { textTable } from "../terminal/table.ts";
 import { secondsIn } from "../parse/units.ts";
 
@@ -74,6 +75,7 @@ export const tokenCommand: Command = {
       summary: "List the tokens",
       ignoresArgument: true,
       examples: [{ line: "raftkv token list", meaning: "Show the names and roles of all tokens" }],
+      job: "print",
       run: list,
     }),
   ],
@@ -94,7 +96,7 @@ async function create(
   const options = tokenOptionsOf(invocation);
   await using client = connectFor(invocation);
   const created = await client.auth.createToken(name, options);
-  await invocation.output.result({ json: created, text: created.token });
+  await showToken(created, { client, output: invocation.output });
   return EXIT.ok;
 }
 

@@ -26,6 +26,7 @@ export const topCommand: Command = defineCommand({
     { line: "raftkv top", meaning: "Find the program that keeps the cluster busy" },
     { line: "raftkv top --node http://localhost:8001", meaning: "Show the clients of one node" },
   ],
+  job: "print",
   run: top,
 });
 

@@ -12,6 +12,7 @@ export const versionCommand: Command = defineCommand({
     "raftkv --version and raftkv -V do the same.",
   ],
   examples: [{ line: "raftkv version", meaning: "Show the version" }],
+  job: "print",
   run: async ({ output }) => {
     await output.result({ json: { version: meta.version }, text: `raftkv ${meta.version}` });
     return EXIT.ok;

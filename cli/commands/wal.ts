@@ -22,6 +22,7 @@ export const walCommand: Command = {
         line: "raftkv wal dump data/n1 --json",
         meaning: "Print every record as a line of JSON",
       }],
+      job: "check",
       run: async (invocation, path) =>
         (await import("./wal/subcommands.ts")).dump(invocation, path),
     }),
@@ -31,6 +32,7 @@ export const walCommand: Command = {
       usage: "DIR",
       arity: [1, 1],
       examples: [{ line: "raftkv wal verify data/n1", meaning: "Check a data directory" }],
+      job: "check",
       run: async (invocation, path) =>
         (await import("./wal/subcommands.ts")).verify(invocation, path),
     }),

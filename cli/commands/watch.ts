@@ -58,6 +58,7 @@ export const watchCommand: Command = defineCommand({
     arguments:
       "watch takes one prefix and runs no program; pipe raftkv watch PREFIX --json into one",
   },
+  job: "print",
   run: watch,
 });
 

@@ -1,7 +1,7 @@
 // Asks the user before a command does something grave.
 
 import type { Invocation } from "../command.ts";
-import { CommandFailure, UsageError } from "../failures.ts";
+import { clauseOf, CommandFailure, UsageError } from "../failures.ts";
 
 /** A question before a change. */
 export interface Question {
@@ -19,7 +19,7 @@ export interface Question {
  * Returns once the user has agreed, by `--yes` or by an answer.
  *
  * @throws {UsageError} if nobody can be asked
- * @throws {CommandFailure} if the person does not agree
+ * @throws {CommandFailure} if the person cannot see the question, or does not agree
  */
 export async function confirm(invocation: Invocation<"yes">, question: Question): Promise<void> {
   const { context, flags, output } = invocation;
@@ -28,7 +28,12 @@ export async function confirm(invocation: Invocation<"yes">, question: Question)
   if (!canAnswer(invocation)) {
     throw new UsageError("Cannot ask for confirmation without a terminal: Add --yes to continue");
   }
-  await context.stderr.write(`${explanation}\n\nType ${word} to continue: `);
+  try {
+    await output.streams.strict.stderr.write(`${explanation}\n\nType ${word} to continue: `);
+  } catch (error) {
+    const message = `Cannot ask for confirmation: ${clauseOf(error)}`;
+    throw new CommandFailure(message, { code: "not_agreed" });
+  }
   const stopped = new Promise<string>((resolve) => {
     if (signal?.aborted) resolve("");
     signal?.addEventListener("abort", () => resolve(""), { once: true });

@@ -3,12 +3,26 @@
 import { KvError, RawValue } from "@raftkv/client";
 import { FAILURES } from "@raftkv/core/api";
 import { printableJsonText } from "@raftkv/core/api/printable";
-import { CommandFailure, isInDoubt, reasonOf, saysRefused, UsageError } from "../failures.ts";
+import {
+  clauseOf,
+  CommandFailure,
+  isInDoubt,
+  reasonOf,
+  saysRefused,
+  UsageError,
+} from "../failures.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { priorityPrefix } from "./priority.ts";
 import { REMEDIES } from "./remedies.ts";
 import { type Style, styleOf } from "./style.ts";
-import type { CliContext } from "../context.ts";
+import type { Streams } from "./streams.ts";
+import type { CliContext, Sink } from "../context.ts";
+
+/** A result in both of its forms. */
+interface Result {
+  readonly json: unknown;
+  readonly text: string;
+}
 
 /** Writes results to standard output and failures to standard error. */
 export class Output {
@@ -20,35 +34,51 @@ export class Output {
   command: string | undefined;
   /** The style of text on standard output. */
   readonly style: Style;
+  /** The streams that it writes to. */
+  readonly streams: Streams;
   readonly #context: CliContext;
   /** A possible reason why the last request failed; empty if none is known. */
   #explanation = "";
   /** Whether a step of the command has taken effect, or may have. */
   #mayBeApplied = false;
 
-  constructor(context: CliContext, { isJson }: { readonly isJson: boolean }) {
+  constructor(streams: Streams, { isJson }: { readonly isJson: boolean }) {
+    const { context } = streams;
+    this.streams = streams;
     this.#context = context;
     this.isJson = isJson;
     this.style = styleOf(context.stdout, context);
   }
 
-  /** Writes a result as JSON or as text, after the prefix if there is one. */
+  /**
+   * Writes a result as JSON or as text, after the prefix if there is one.
+   *
+   * @throws {CommandFailure} with the exit code 3 if it is that of a change, and cannot be written
+   */
   async result(
-    { json, text }: { readonly json: unknown; readonly text: string },
+    { json, text }: Result,
     prefix = "",
   ): Promise<void> {
     try {
       await this.write(prefix + (this.isJson ? responseJson(json) : text));
     } catch (error) {
-      // It may be the result of a write.
-      this.#mayBeApplied = true;
-      throw error;
+      if (this.streams.job !== "change") throw error;
+      const message = `Cannot write the result: ${clauseOf(error)}; a change may have been made`;
+      throw new CommandFailure(message, { code: "failed", exitCode: EXIT.unknown });
     }
   }
 
+  /** Writes a result that cannot be shown again. It fails even if the reader has only exited. */
+  secret({ json, text }: Result): Promise<void> {
+    return this.#writeTo(this.streams.strict.stdout, this.isJson ? responseJson(json) : text);
+  }
+
   /** Writes lines. JSON for a terminal gets escapes for the characters that could control it. */
-  async write(lines: string): Promise<void> {
-    const { stdout } = this.#context;
+  write(lines: string): Promise<void> {
+    return this.#writeTo(this.#context.stdout, lines);
+  }
+
+  async #writeTo(stdout: Sink, lines: string): Promise<void> {
     await stdout.write(`${this.isJson && stdout.isTerminal ? printableJsonText(lines) : lines}\n`);
   }
 

@@ -44,10 +44,11 @@ export async function runProxy(invocation: Invocation, listen: string): Promise<
     context.giveUpPermissions?.();
     const url = urlOfAddress(listener);
     const endpoints = endpointsOf(invocation);
+    // Like a node, the proxy serves even if its output fails.
     await output.result({
       json: { url, endpoints },
       text: `forwarding ${url} to ${endpoints.join(", ")}`,
-    });
+    }).catch(() => {});
     if (!isLoopback(address.host)) {
       await output.note("other machines can reach the databases through this port, without TLS");
     }
@@ -79,8 +80,6 @@ function openerOf(invocation: Invocation, note: (text: string) => void): OpenCli
 function throttledNotes({ output }: Invocation): (text: string) => void {
   const reminder = new Reminder();
   return (text) => {
-    if (!reminder.isDue(performance.now())) return;
-    // A closed terminal must not end the proxy.
-    output.note(text).catch(() => {});
+    if (reminder.isDue(performance.now())) void output.note(text);
   };
 }

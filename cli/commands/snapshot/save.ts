@@ -6,7 +6,7 @@ import { KvStateMachine } from "@raftkv/core/kv";
 import { writeBackupFile } from "@raftkv/server/backup-files";
 import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
-import { type CliContext, OutputClosed } from "../../context.ts";
+import { type CliContext, OutputClosed, type Sink } from "../../context.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
@@ -18,7 +18,7 @@ import { stopSignal } from "../../stop_signal.ts";
 /** Saves a backup from the first node that sends one. */
 export async function save(invocation: Invocation<"stale">, path: string): Promise<ExitCode> {
   const { output, context } = invocation;
-  const target = await targetOf(context, path);
+  const target = await targetOf(output.streams.strict.stdout, path);
   await using client = connectFor(invocation, { isInOrder: true });
   const isStale = invocation.flags.has("stale");
   const body = await client.backup(isStale ? { consistency: "stale" } : {}).catch((error) => {
@@ -84,7 +84,7 @@ interface Target {
 }
 
 /** Chooses how to write. Only a regular file is replaced: a link, a pipe and a device stay. */
-async function targetOf({ stdout }: CliContext, path: string): Promise<Target> {
+async function targetOf(stdout: Sink, path: string): Promise<Target> {
   if (path === "-") {
     if (stdout.isTerminal) {
       throw new UsageError("Cannot write a backup to a terminal: Pipe it, or name a file");
@@ -167,7 +167,7 @@ function explained(error: unknown, { name }: Target): unknown {
     const message = `Cannot save a backup that would not load: ${error.reason}`;
     return new CommandFailure(message, { code: "damaged", exitCode: EXIT.damaged });
   }
-  // Other commands end quietly when their reader exits. Here that means that there is no backup.
+  // If the reader has exited, there is no backup.
   const isOfFile = error instanceof OutputClosed || /\(os error \d+\)/.test(reasonOf(error));
   return isOfFile && !(error instanceof CommandFailure)
     ? fileFailure(error, `Cannot write the backup to ${name}`)

@@ -31,6 +31,8 @@ export async function dump({ output, context }: Invocation, path: string): Promi
   let isDamaged = false;
   for await (const item of dumpDirectory(path, { verifier })) {
     if (item.kind !== "record") isDamaged ||= item.report.condition === "damaged";
+    // Without a reader, only the exit code is left to find.
+    if (output.streams.hasLostReader) continue;
     await output.write(
       output.isJson ? JSON.stringify(jsonOfItem(item)) : describeItem(item, context.stdout),
     );

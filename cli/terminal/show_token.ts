@@ -1,0 +1,31 @@
+// Shows a new token, which the cluster cannot show again.
+
+import type { Client } from "@raftkv/client";
+import { EXIT } from "../exit_code.ts";
+import { clauseOf, CommandFailure } from "../failures.ts";
+import type { Output } from "./output.ts";
+
+/**
+ * Prints a token that the client has just created. If that fails, revokes it: nobody could use it, and
+ * its name would refuse the next attempt.
+ *
+ * @throws {CommandFailure} if it cannot be printed
+ */
+export async function showToken(
+  created: { readonly name: string; readonly token: string },
+  { client, output }: { readonly client: Client; readonly output: Output },
+): Promise<void> {
+  const { name, token } = created;
+  try {
+    await output.secret({ json: created, text: token });
+  } catch (error) {
+    const problem = `Cannot write the token ${name}: ${clauseOf(error)}`;
+    await client.auth.revokeToken(name).catch((failure) => {
+      throw new CommandFailure(
+        `${problem}; run raftkv token revoke ${name}, which has failed here: ${clauseOf(failure)}`,
+        { code: "token_not_shown", exitCode: EXIT.unknown },
+      );
+    });
+    throw new CommandFailure(`${problem}; it was revoked`, { code: "token_not_shown" });
+  }
+}
