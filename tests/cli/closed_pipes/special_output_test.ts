@@ -1,0 +1,92 @@
+// Output that a command cannot do without, commands that do not end by themselves, and real pipes.
+
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { CHECKOUT } from "../../support/harness/checkout.ts";
+import { Program } from "../../support/harness/program.ts";
+import { until } from "../../support/harness/until.ts";
+import { needs } from "../../support/needs.ts";
+import { withNode } from "../in_process_node.ts";
+import { BrokenRun, CLOSED, FULL } from "./broken_streams.ts";
+
+for (const line of ["--help", "watch --initial", "lock nightly", "elect cron me"]) {
+  Deno.test(`${line} ends quietly without a reader, and holds nothing`, () =>
+    withNode(async ({ env, kv }) => {
+      await kv.put("a", 1);
+      const { code, surroundings } = new BrokenRun(line, { env, stdout: CLOSED });
+      assertEquals([await code, surroundings.stderr.text], [0, ""]);
+      assertEquals([await kv.count({ prefix: "" }), await Array.fromAsync(kv.leases())], [1, []]);
+    }));
+}
+
+Deno.test("a list reads no further page for a reader who has left", () =>
+  withNode(async ({ env, command }) => {
+    const stdin = Array.from({ length: 501 }, (_, at) => `{"key":"k${at}","value":1}\n`).join("");
+    assertEquals((await command("import -", { stdin })).code, 0);
+    for (const line of ["list", "export", "search k"]) {
+      const run = new BrokenRun(line, { env, stdout: CLOSED });
+      assertEquals([await run.code, run.writes, run.surroundings.stderr.text], [0, 1, ""], line);
+    }
+  }));
+
+Deno.test("a lease is kept alive without a reader, until it ends", () =>
+  withNode(async ({ env, command }) => {
+    const id = (await command("lease grant 2")).stdout.trim();
+    const run = new BrokenRun(`lease keep-alive ${id}`, { env, stdout: CLOSED });
+    await until("the first renewal", () => run.writes > 0 || run.surroundings.stderr.text !== "");
+    await command(`lease revoke ${id}`);
+    assertEquals(await run.code, 4);
+  }));
+
+Deno.test("a full disk fails a read with 1, and a change that was made with 3", () =>
+  withNode(async ({ env }) => {
+    const codes = { "put a 1": 3, "get a": 1, "export": 1, "health": 1, "--help": 1 };
+    for (const [line, expected] of Object.entries(codes)) {
+      const { code, surroundings } = new BrokenRun(line, { env, stdout: FULL });
+      assertEquals(await code, expected, line);
+      assertStringIncludes(surroundings.stderr.text, "No space left on device");
+    }
+  }));
+
+Deno.test("a question that cannot be shown takes no answer, and nothing is changed", () =>
+  withNode(async ({ env, kv }) => {
+    await kv.put("a/1", 1);
+    for (const stderr of [CLOSED, FULL]) {
+      for (const input of [{ stdin: "yes\n" }, { stdinStream: new ReadableStream() }]) {
+        const given = { env, stderr, isTerminal: true, ...input };
+        assertEquals(await new BrokenRun("rollback a/ --to 1", given).code, 1);
+        assertEquals(await kv.count({ prefix: "a/" }), 1);
+      }
+    }
+  }));
+
+Deno.test("a token that can neither be shown nor revoked is named, with the exit code 3", () =>
+  withNode(async ({ env, command }) => {
+    const { code, surroundings } = new BrokenRun("token create ada --role root", { env });
+    surroundings.stdout.write = async () => {
+      await command("auth enable");
+      throw CLOSED;
+    };
+    assertEquals(await code, 3);
+    assertStringIncludes(surroundings.stderr.text, "run raftkv token revoke ada");
+  }));
+
+needs("bash").test(
+  "a process whose pipe has no reader finishes its work",
+  () =>
+    withNode(async ({ env, kv }) => {
+      // The reader has exited before the first command starts.
+      const script = `
+      exec 3> >(true); wait $!
+      raftkv() { "$DENO" run -q -A --no-check "$MAIN" "$@"; }
+      echo '{"b": 2}' | raftkv sync - a/ --format json --delete --yes >&3 2>&3; echo $?
+      raftkv list >&3; echo $?
+      raftkv get missing 2>&3; echo $?
+      raftkv token create ada --role root >&3 2>&3; echo $?`;
+      await using shell = new Program("bash", ["-c", script], {
+        env: { ...env, DENO: Deno.execPath(), MAIN: `${CHECKOUT}cli/main.ts` },
+      });
+      await shell.ended;
+      assertEquals([shell.stdout, shell.stderr], ["0\n0\n4\n1\n", ""]);
+      assertEquals([await kv.count({ prefix: "a/b" }), await kv.auth.tokens()], [1, []]);
+    }),
+);
