@@ -16,7 +16,7 @@ Deno.test("a program elsewhere uses the client of the repository, with its types
     const args = ["check", "--quiet", "main.ts"];
     const { code, stderr: said } = await run(Deno.execPath(), args, { cwd: directory });
     assertEquals(code, 1, said);
-    assert(said.includes("Type 'Client' is not assignable to type 'number'"), said);
+    assert(said.includes("Type 'ConnectedClient' is not assignable to type 'number'"), said);
     assertEquals(said.match(/TS\d+/g)?.length, 1, said);
     await runOrThrow(Deno.execPath(), ["cache", "main.ts"], { cwd: directory });
     const lock = await Deno.readTextFile(`${directory}/deno.lock`).catch(() => "{}");
