@@ -32,22 +32,14 @@ import type { CodeEditor, Content, EditorOptions } from "../dashboard/keys/code_
 import { markMistake, MISTAKE_MARK, mistakeIn } from "./mistakes.ts";
 import { THEME } from "./theme.ts";
 
-const LANGUAGES = {
-  json: jsonLanguage,
-  yaml: yamlLanguage,
-  plain: [],
-} as const;
+const LANGUAGES = { json: jsonLanguage, yaml: yamlLanguage, plain: [] } as const;
 
 /** The pause in typing after which the text is checked. */
 const CHECK_DELAY_MS = 300;
 
 const KEYS = keymap.of([
   // The usual command also removes the white space around the cursor.
-  {
-    key: "Enter",
-    run: insertNewlineKeepIndent,
-    shift: insertNewlineKeepIndent,
-  },
+  { key: "Enter", run: insertNewlineKeepIndent, shift: insertNewlineKeepIndent },
   ...searchKeymap,
   ...historyKeymap,
   ...defaultKeymap,
@@ -74,15 +66,10 @@ const TYPING_OVER_SELECTION = EditorView.domEventHandlers({
 const SEARCH: Extension = [
   search({ top: true, literal: true }),
   EditorState.transactionExtender.of(({ effects }) => {
-    const query = effects.findLast((effect) => effect.is(setSearchQuery))
-      ?.value;
+    const query = effects.findLast((effect) => effect.is(setSearchQuery))?.value;
     if (query === undefined) return null;
     const { test: _, ...fields } = query;
-    return {
-      effects: setSearchQuery.of(
-        new SearchQuery({ ...fields, literal: !query.regexp }),
-      ),
-    };
+    return { effects: setSearchQuery.of(new SearchQuery({ ...fields, literal: !query.regexp })) };
   }),
 ];
 
@@ -107,13 +94,7 @@ export function createEditor(
   }
 
   const fixed: Extension = [
-    [
-      lineNumbers(),
-      highlightSpecialChars(),
-      history(),
-      bracketMatching(),
-      SEARCH,
-    ],
+    [lineNumbers(), highlightSpecialChars(), history(), bracketMatching(), SEARCH],
     [EditorView.lineWrapping, KEYS, TYPING_OVER_SELECTION, MISTAKE_MARK, THEME],
     EditorView.contentAttributes.of({ "aria-label": label, tabindex: "0" }),
     EditorView.updateListener.of(({ docChanged, state }) => {
@@ -126,17 +107,11 @@ export function createEditor(
 
   return {
     show(content) {
-      const chosen = [
-        LANGUAGES[content.syntax],
-        placeholder(content.placeholder),
-      ];
+      const chosen = [LANGUAGES[content.syntax], placeholder(content.placeholder)];
       if (content.text !== shown?.text) {
         const extensions = [fixed, settings.of(chosen)];
         view.setState(EditorState.create({ doc: content.text, extensions }));
-      } else if (
-        content.syntax !== shown.syntax ||
-        content.placeholder !== shown.placeholder
-      ) {
+      } else if (content.syntax !== shown.syntax || content.placeholder !== shown.placeholder) {
         view.dispatch({ effects: settings.reconfigure(chosen) });
       } else return;
       shown = content;
