@@ -55,6 +55,10 @@ export async function rebuildFrom(
   const lastRevision = machine.revision;
   machine.bumpRevision(REVISION_LEAP);
   const { index, term } = entries.at(-1) ?? from;
+  if (index === 0) {
+    const message = "Cannot recover from this member: Its log is empty";
+    throw new CommandFailure(message, { code: "empty_log" });
+  }
   const point = newPoint(
     { last: { index, term }, configuration: configurationOf([member]) },
     [member],

@@ -14,6 +14,7 @@ import {
 import { loadNodeConfig, startNode } from "@raftkv/server";
 import { openStore } from "@raftkv/storage";
 import { Ports } from "../../support/harness/ports.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { raftkv } from "../fake_surroundings.ts";
 
 const IDENTITY = { clusterId: "old", nodeId: "n2" as NodeId };
@@ -177,4 +178,14 @@ Deno.test("a member without a snapshot is asked for its address", async () => {
   const line = [...lineFor(data), "--yes", "--advertise", "http://10.0.0.2:8001"];
   assertEquals((await raftkv(line)).code, 0);
   await Deno.remove(data, { recursive: true });
+});
+
+Deno.test("a member without any entry is refused, and keeps its files", async () => {
+  using data = new TemporaryDirectory();
+  await (await openStore(data.path, IDENTITY)).close();
+  const before = namesIn(data.path);
+  const line = [...lineFor(data.path), "--advertise", "http://127.0.0.1:1", "--yes"];
+  const { code, stderr } = await raftkv(line);
+  assertMatch(stderr, /Its log is empty/);
+  assertEquals([code, namesIn(data.path)], [1, before]);
 });
