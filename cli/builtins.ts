@@ -5,8 +5,3 @@
 export function nodePath(): typeof import("node:path") {
   return globalThis.process.getBuiltinModule("node:path");
 }
-
-/** Returns `node:buffer`. */
-export function nodeBuffer(): typeof import("node:buffer") {
-  return globalThis.process.getBuiltinModule("node:buffer");
-}

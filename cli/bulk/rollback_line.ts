@@ -1,8 +1,6 @@
 // Writes the command lines that resume or undo a change of many keys.
 
 import type { FlagValues, Invocation } from "../command.ts";
-import { counted } from "../parse/units.ts";
-import type { Output } from "../terminal/output.ts";
 import { printable } from "../terminal/printable.ts";
 
 /** The arguments of a rollback. */
@@ -60,15 +58,6 @@ export function lineToPaste(
   return rollbackLine(rollback, {
     all: (name) => name === "endpoints" ? [endpoints] : flags.all(name),
   });
-}
-
-/** Says how many of the replaced values an undo may not bring back. */
-export async function noteFragile(output: Output, count: number): Promise<void> {
-  if (count === 0) return;
-  await output.note(
-    `a rollback may skip ${counted(count, "key")} that had a TTL or a lease, or that only ` +
-      "etcd's API or Deno KV can write",
-  );
 }
 
 function quoted(word: string): string {

@@ -65,13 +65,27 @@ export class UndoCheck {
     return null;
   }
 
-  /** Returns a warning if a change would fill the store; null otherwise, or if that is not known. */
+  /** Whether the store would be full after a change; false if that is not known. */
+  fillsStore(change: Footprint | null): boolean {
+    const memory = this.#before?.history?.memory;
+    return memory !== undefined && change !== null && fillsStore(memory, change);
+  }
+
+  /**
+   * Whether a change certainly grows the store beyond its quota. A store is full a little below the
+   * quota, and that margin covers the error of a footprint.
+   */
+  exceedsQuota(change: Footprint | null): boolean {
+    const memory = this.#before?.history?.memory;
+    if (memory === undefined || change === null || change.liveBytes <= 0) return false;
+    return memory.usedBytes - memory.historyBytes + change.liveBytes > memory.quotaBytes;
+  }
+
+  /** Returns a warning if a change would fill the store; null otherwise. */
   quotaWarning(change: Footprint | null): string | null {
-    const history = this.#before?.history;
-    if (history === undefined || change === null || !fillsStore(history.memory, change)) {
-      return null;
-    }
-    return "this would fill the store's quota, and a full store refuses writes";
+    return this.fillsStore(change)
+      ? "this would fill the store's quota, and a full store refuses writes"
+      : null;
   }
 
   /** Whether the history is expected to lose revisions. */
@@ -157,11 +171,21 @@ export class UndoCheck {
   }
 
   /** Prints the command line that undoes the change, as certain as it is. */
-  async offer({ undoable }: Undoable, line: string): Promise<void> {
-    if (undoable === false) return;
+  async offer(
+    { undoable }: Undoable,
+    { line, isAtomic }: { readonly line: string; readonly isAtomic: boolean },
+  ): Promise<void> {
+    const kind = `the undo is ${isAtomic ? "atomic" : "not atomic"}`;
     await this.#invocation.output.note(
-      undoable ? `to undo this: ${line}` : `${this.#doubt}; a rollback may fail: ${line}`,
+      undoable
+        ? `${kind}, and works for up to ${describeAge(this.historyMsMax!)}; to undo this: ${line}`
+        : `${kind}, and ${this.#doubt}; a rollback may fail: ${line}`,
     );
+  }
+
+  /** The longest time for which the history keeps a change; undefined if the node does not tell. */
+  get historyMsMax(): number | undefined {
+    return this.#before?.history?.retention.ageMsMax;
   }
 
   /** Returns the node once it has applied the change and compacted; null if that takes too long. */

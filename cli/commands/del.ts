@@ -1,24 +1,26 @@
 // `raftkv del`: deletes keys.
 
-import { type Client, type Deleted, KvError, remove, removeAll } from "@raftkv/client";
+import {
+  type BulkOptions,
+  type Client,
+  type Deleted,
+  KvError,
+  remove,
+  removeAll,
+} from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { clauseOf, CommandFailure, UsageError } from "../failures.ts";
+import { CommandFailure, UsageError } from "../failures.ts";
 import { keyIn, prefixIn } from "../parse/keys.ts";
 import { counted } from "../parse/units.ts";
-import { stopSignal } from "../stop_signal.ts";
 import { confirmWarning } from "../terminal/confirm.ts";
 import { printableKey } from "../terminal/printable.ts";
-import { withProgress } from "../terminal/progress.ts";
 import { notFound } from "./get.ts";
 import { noteWildcard } from "./list.ts";
-import {
-  lineToPaste,
-  noteFragile,
-  type RollbackLine,
-  rollbackLine,
-} from "../bulk/rollback_line.ts";
+import { runInterruptible } from "../bulk/interruptible.ts";
+import { reportChange } from "../bulk/report.ts";
+import type { RollbackLine } from "../bulk/rollback_line.ts";
 
 /** Deletes keys; the exit code is 4 if none exists. */
 export const delCommand: Command = defineCommand({
@@ -43,6 +45,7 @@ export const delCommand: Command = defineCommand({
     { line: "raftkv del db.host", meaning: "Delete a key" },
     { line: "raftkv del --prefix cache/ --dry-run", meaning: "Count the keys below cache/" },
   ],
+  job: ({ flags }) => flags.has("dry-run") ? "check" : "change",
   run: del,
 });
 
@@ -158,8 +161,8 @@ async function deletePrefixes(
   client: Client,
   prefixes: readonly string[],
 ): Promise<ExitCode> {
-  const { output } = invocation;
-  const { check, footprint, fragile, keys } = await prepare(invocation, client, prefixes);
+  const { check, ...measured } = await prepare(invocation, client, prefixes);
+  const { footprint, fragile, keys } = measured;
   const places = prefixes.map((prefix) => `${printableKey(prefix)}…`).join(", ");
   const subject = `This deletes ${counted(keys, "key")}: ${places}`;
   await confirmWarning(invocation, { subject, warning: await check.forecast(footprint) });
@@ -167,19 +170,10 @@ async function deletePrefixes(
     await deleteInBatches(invocation, { prefixes, mayUndo: !check.expectsLoss });
   const { deleted, revision } = response;
   if (deleted === 0) throw await nothingAt(invocation, prefixes[0]!);
-  const outcome = await check.conclude({ to: rollbacks[0]!.to, until: revision });
-  const lines = rollbacks.map((rollback) => rollbackLine(rollback, invocation.flags));
   // A token that may not read the keys cannot roll them back.
-  const isOffered = outcome.undoable !== false && footprint !== null && fragile < deleted;
-  const undo = isOffered ? { undo: lines.join(" && ") } : { undoable: outcome.undoable && null };
-  await output.result({
-    json: { ...response, ...outcome, ...undo },
-    text: `deleted ${counted(deleted, "key")} at revision ${revision}`,
-  });
-  if (isOffered) {
-    for (const rollback of rollbacks) await check.offer(outcome, lineToPaste(rollback, invocation));
-  }
-  if (outcome.undoable !== false) await noteFragile(output, fragile);
+  const isOffered = footprint !== null && fragile < deleted;
+  const text = `deleted ${counted(deleted, "key")} at revision ${revision}`;
+  await reportChange(invocation, { check, measured, rollbacks, isOffered, json: response, text });
   return EXIT.ok;
 }
 
@@ -214,29 +208,26 @@ async function deleteInBatches(
   invocation: Invocation,
   { prefixes, mayUndo }: { readonly prefixes: readonly string[]; readonly mayUndo: boolean },
 ): Promise<PrefixesDeleted> {
-  const { context, output } = invocation;
   await using client = connectFor(invocation, { isLong: true, isBulk: true });
   const total = await countBelow(client, prefixes);
-  await output.note(
+  await invocation.output.note(
     `${total} keys are too many for one transaction: deleting them in batches, not atomically`,
   );
-  using stop = stopSignal(context);
-  let deleted = 0;
-  let revision = 0;
-  const rollbacks: RollbackLine[] = [];
   const advice = `run it again${mayUndo ? ", or undo it with raftkv rollback" : ""}`;
-  for (const prefix of prefixes) {
-    const before = deleted;
-    const done = await withProgress(context.stderr, { total }, (show) => {
-      const onProgress = (keys: number) => show(deleted = before + keys);
-      return client.deletePrefix(prefix, { signal: stop.signal, onProgress });
-    }).catch((error) => {
-      const reason = isTooLarge(error) ? INSEPARABLE : `${clauseOf(error)}; ${advice}`;
-      const message = `The deletion stopped after ${deleted} of ${total} keys: ${reason}`;
-      throw new CommandFailure(message, { code: "incomplete", exitCode: EXIT.unknown });
-    });
-    revision = done.revision;
-    if (done.deleted > 0) rollbacks.push({ prefix, to: done.firstRevision - 1, until: revision });
-  }
-  return { response: { deleted, revision, atomic: false }, rollbacks };
+  const work = async ({ signal, onProgress }: Required<BulkOptions>): Promise<PrefixesDeleted> => {
+    let deleted = 0;
+    let revision = 0;
+    const rollbacks: RollbackLine[] = [];
+    for (const prefix of prefixes) {
+      const options = { signal, onProgress: (keys: number) => onProgress(deleted + keys) };
+      const done = await client.deletePrefix(prefix, options).catch((error) => {
+        throw isTooLarge(error) ? new CommandFailure(INSEPARABLE, { code: error.code }) : error;
+      });
+      deleted += done.deleted;
+      revision = done.revision;
+      if (done.deleted > 0) rollbacks.push({ prefix, to: done.firstRevision - 1, until: revision });
+    }
+    return { response: { deleted, revision, atomic: false }, rollbacks };
+  };
+  return await runInterruptible(invocation, { name: "deletion", total, advice, work });
 }

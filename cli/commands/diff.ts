@@ -1,7 +1,7 @@
 // `raftkv diff`: compares two revisions of the store.
 
-import { nodeBuffer } from "../builtins.ts";
 import { type Client, KvError, type StoredEntry } from "@raftkv/client";
+import { mergeByKey } from "@raftkv/client/bulk/internal";
 import { responseJson } from "../terminal/output.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
@@ -29,6 +29,7 @@ export const diffCommand: Command = defineCommand({
     { line: "raftkv diff 100 120 config/", meaning: "Compare only keys that start with config/" },
   ],
   mistakes: { "--since": "write raftkv diff WHEN now [PREFIX]" },
+  job: "print",
   run: diff,
 });
 
@@ -92,29 +93,10 @@ async function* compareLists(
   client: Client,
   { prefix, revisions }: Comparison,
 ): AsyncGenerator<Difference> {
-  const [before, after] = revisions.map((revision) =>
-    client.list({ prefix, revision, limit: PAGE_KEYS })
-  ) as [AsyncGenerator<StoredEntry>, AsyncGenerator<StoredEntry>];
-  const next = async (side: AsyncGenerator<StoredEntry>) =>
-    (await side.next()).value as StoredEntry | undefined;
-  let left = await next(before);
-  let right = await next(after);
-  while (left !== undefined || right !== undefined) {
-    const order = compareKeys(left, right);
-    if (order !== 0 || left?.modRevision !== right?.modRevision) {
-      yield [order <= 0 ? left : undefined, order >= 0 ? right : undefined];
-    }
-    if (order <= 0) left = await next(before);
-    if (order >= 0) right = await next(after);
+  const lists = revisions.map((revision) => client.list({ prefix, revision, limit: PAGE_KEYS }));
+  for await (const { entries: [before, after] } of mergeByKey(lists)) {
+    if (before?.modRevision !== after?.modRevision) yield [before, after];
   }
 }
 
 const PAGE_KEYS = 500;
-
-/** Compares two keys by their bytes; a list that has ended comes last. */
-function compareKeys(left: StoredEntry | undefined, right: StoredEntry | undefined): number {
-  if (left === undefined) return 1;
-  if (right === undefined) return -1;
-  const { Buffer } = nodeBuffer();
-  return Buffer.compare(Buffer.from(left.key), Buffer.from(right.key));
-}

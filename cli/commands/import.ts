@@ -10,7 +10,7 @@ import type { EtcdTarget } from "../etcd/target.ts";
 import { beyondLimits, needsEtcdApi } from "./import/beyond_limits.ts";
 import { counted, countIn, describeSeconds } from "../parse/units.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { describeLeased, formatAmong, FORMATS, type Pair } from "../sources/pair.ts";
+import { describeLeased, formatAmong, FORMATS } from "../sources/pair.ts";
 import type { Input } from "../sources/input.ts";
 import type { PairWriter } from "./import/batch.ts";
 import { importPairs, writerFor } from "./import/importer.ts";
@@ -74,6 +74,7 @@ export const importCommand: Command = defineCommand({
       meaning: "Continue after 612 keys",
     },
   ],
+  job: ({ flags }) => flags.has("dry-run") ? "check" : "change",
   run: importFile,
 });
 
@@ -154,11 +155,10 @@ interface Source {
 /** Begins the check of the history. Only a person who can be asked waits for a second pass. */
 async function checkHistory(invocation: Invocation<"yes">, client: Client, source: Source) {
   const { UndoCheck } = await import("../bulk/undo_check.ts");
-  const { measureImport } = await import("../bulk/footprints.ts");
   const { input, reopen, signal } = source;
   const isKnown = mayAsk(invocation) && (Array.isArray(input.pairs) || reopen !== null);
   const again = !isKnown ? null : Array.isArray(input.pairs) ? input : await reopen!();
-  const measured = again && await measureImport(client, pairsToStore({ ...source, input: again }));
+  const measured = again && await measure(client, { ...source, input: again });
   const check = await UndoCheck.begin(invocation, client);
   const subject = `The import replaces ${counted(measured?.existing.length ?? 0, "key")}.`;
   const warning = await check.forecast(measured?.footprint ?? null);
@@ -166,20 +166,23 @@ async function checkHistory(invocation: Invocation<"yes">, client: Client, sourc
   return check;
 }
 
-async function* pairsToStore({ input, skip, signal }: Source): AsyncGenerator<Pair> {
+async function measure(client: Client, { input, skip, signal }: Source) {
+  const { ImportSizes } = await import("./import/sizes.ts");
+  const sizes = new ImportSizes();
   let read = 0;
   try {
     for await (const { pair } of input.pairs) {
-      if (signal.aborted) return;
-      if (read++ >= skip && pair.isLeased !== true) yield pair;
+      if (signal.aborted) break;
+      if (read++ >= skip && pair.isLeased !== true) sizes.add(pair);
     }
   } catch {
     // The import stops at the same line, and reports it.
   }
+  return await sizes.measure(client);
 }
 
 async function store(invocation: Invocation<"yes">, source: Source): Promise<ExitCode> {
-  const { input: { format, notes, pairs, end }, skip, signal } = source;
+  const { input: { format, notes, warning, pairs, end }, skip, signal } = source;
   await using client = connectFor(invocation, { isLong: true });
   const check = await checkHistory(invocation, client, source);
   await using owned = new AsyncDisposableStack();
@@ -219,7 +222,7 @@ async function store(invocation: Invocation<"yes">, source: Source): Promise<Exi
   const outcome = stored === 0 ? {} : await check.conclude();
   const text = `stored ${counted(stored, "pair")} in ${describeSeconds(elapsedMs)}`;
   await output.result({
-    json: { stored, leased, format, notes, elapsedMs, ...outcome },
+    json: { stored, leased, format, notes, warning, elapsedMs, ...outcome },
     text: `${text}, read as ${format}${describeLeased(leased)}`,
   });
   if (replaced > 0) {

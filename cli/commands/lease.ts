@@ -62,7 +62,7 @@ export const leaseCommand: Command = {
       name: "list",
       summary: "List all leases, with their times and keys",
       ignoresArgument: true,
-      flags: [{ name: "long", summary: "print times and keys also into a pipe" }],
+      flags: [{ name: "long", summary: "print times and keys even if the output is piped" }],
       details: ["A pipe gets the ids alone, unless --long or --json is given."],
       job: "print",
       run: list,

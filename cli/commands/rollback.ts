@@ -52,6 +52,7 @@ export const rollbackCommand: Command = defineCommand({
       meaning: "Take the keys below shop/ from a backup",
     },
   ],
+  job: ({ flags }) => flags.has("dry-run") ? "check" : "change",
   run: async (invocation, prefix) =>
     (await import("./rollback/run_rollback.ts")).rollback(invocation, prefix),
 });

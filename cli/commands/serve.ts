@@ -146,7 +146,7 @@ async function serveFlags() {
       name: "pause",
       value: "VALUE",
       summary:
-        "on: start no node and wait to be stopped, to repair a container's data (default: RAFTKV_PAUSE)",
+        "on: do not start a node, and wait to be stopped, to repair a container's data (default: RAFTKV_PAUSE)",
     },
   ] as const satisfies readonly Flag[];
 }

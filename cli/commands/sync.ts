@@ -10,29 +10,37 @@ export const syncCommand: Command = defineCommand({
   arity: [2, 2],
   flags: [
     { name: "delete", summary: "also delete the keys that the source lacks" },
+    { name: "max-delete", value: "N", summary: "refuse a plan that deletes more than N keys" },
+    {
+      name: "exclude",
+      value: "PATTERN",
+      summary: "neither write nor delete names that match, as in .gitignore; may be repeated",
+    },
     { name: "dry-run", summary: "print the plan, and write nothing" },
     { name: "check", summary: "as --dry-run, but exit with 1 if there is a difference" },
-    { name: "show-values", summary: "print the values in the plan, also secret ones" },
+    { name: "show-values", summary: "print the values in the plan, even secret ones" },
     { name: "format", value: "NAME", summary: "format of a single file (default: detected)" },
     { name: "yes", summary: "do not ask for confirmation" },
   ],
   details: [
     "A file is read as raftkv import reads it. In a folder each file is one key, named by its " +
     "path in the folder. A .json file is stored as JSON, and any other exactly, as text or bytes. " +
-    "Hidden files are left out, and a link must stay within the folder.",
+    "Hidden files are left out, and their keys are not deleted. A link must stay within the folder.",
     "Prints + for a new key, - for a key to delete, and both for a changed value. On a terminal it " +
     "then asks. A script needs --yes only to delete. It writes only what differs, and never " +
     "touches locks or keys with a lease.",
-    "Up to 128 changes of 1.5 MiB together are one transaction, which writes nothing if one of " +
-    "its keys has changed since the plan. A larger plan is not atomic. A source with any error " +
-    "changes nothing.",
+    "Up to 128 changes of 1.5 MiB together are one transaction. A larger plan is not atomic, and " +
+    "deletes last. A source with any error changes nothing.",
+    "Exit code 0 means that the prefix was equal to the source at one revision, apart from the " +
+    "keys that it names as skipped or as lacking in the source. If another writer prevents that, " +
+    "it fails.",
     "With --delete, PREFIX must end in /, : or a full stop, and the source must not be empty. " +
     "docs/guides/configuration-from-git.md shows the whole way.",
   ],
   examples: [
     { line: "raftkv sync config/ shop/ --dry-run", meaning: "Show what would change" },
     {
-      line: "raftkv sync config/ shop/ --delete --yes",
+      line: "raftkv sync config/ shop/ --delete --max-delete 20 --yes",
       meaning: "Make shop/ equal to the folder",
     },
   ],
@@ -40,5 +48,6 @@ export const syncCommand: Command = defineCommand({
     "--prefix": "write raftkv sync SOURCE PREFIX",
     "--prune": "write --delete",
   },
+  job: ({ flags }) => flags.has("dry-run") || flags.has("check") ? "check" : "change",
   run: async (invocation) => (await import("./sync/run_sync.ts")).sync(invocation),
 });

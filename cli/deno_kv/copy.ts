@@ -1,6 +1,7 @@
 // Copies entries in batches, and shows the progress.
 
 import { KvError } from "@raftkv/client";
+import { batchesOfStream, type BatchLimits } from "@raftkv/client/bulk/internal";
 import { setImmediate } from "node:timers/promises";
 import type { Sink } from "../context.ts";
 import { ProgressBar } from "../terminal/progress.ts";
@@ -8,7 +9,11 @@ import type { Entry, Source, Target } from "./entry.ts";
 import { clauseOf, CommandFailure } from "../failures.ts";
 
 /** The limits of a write that every server of KV Connect accepts. */
-const BATCH = { entriesMax: 500, bytesMax: 80_000 };
+const BATCH: BatchLimits<Entry> = {
+  itemsMax: 500,
+  sizeMax: 80_000,
+  sizeOf: ({ key, value }) => key.length + value.length,
+};
 
 /** The destination of a copy, and its control. */
 export interface CopyOptions {
@@ -28,7 +33,7 @@ export async function copy(
   const startedMs = performance.now();
   let count = 0;
   try {
-    for await (const batch of batchesOf(source)) {
+    for await (const batch of batchesOfStream(source.entries(), BATCH)) {
       // A file is read without a wait, in which Ctrl-C could arrive.
       await setImmediate();
       signal.throwIfAborted();
@@ -45,22 +50,6 @@ export async function copy(
   } finally {
     await bar.clear();
   }
-}
-
-async function* batchesOf(source: Source): AsyncGenerator<Entry[]> {
-  let batch: Entry[] = [];
-  let bytes = 0;
-  for await (const entry of source.entries()) {
-    const size = entry.key.length + entry.value.length;
-    if (batch.length === BATCH.entriesMax || (bytes > 0 && bytes + size > BATCH.bytesMax)) {
-      yield batch;
-      batch = [];
-      bytes = 0;
-    }
-    batch.push(entry);
-    bytes += size;
-  }
-  if (batch.length > 0) yield batch;
 }
 
 /** Returns an error with the same code and outcome, whose message ends with the state of the move. */

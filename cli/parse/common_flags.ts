@@ -23,7 +23,7 @@ const FLAGS = [
     summary: "client certificate (default: RAFTKV_CLIENT_CERT)",
   },
   { name: "client-key", value: "FILE", summary: "its private key (default: RAFTKV_CLIENT_KEY)" },
-  { name: "json", summary: "print JSON, also for errors" },
+  { name: "json", summary: "print JSON, even for errors" },
   { name: "help", summary: "show this help" },
 ] as const satisfies readonly Flag[];
 

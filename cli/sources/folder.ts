@@ -1,6 +1,6 @@
 // The files of a folder as keys and values.
 
-import { readdirSync } from "node:fs";
+import { readdirSync, readlinkSync, statSync } from "node:fs";
 import { join, relative, sep } from "node:path";
 import { RawValue } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
@@ -16,6 +16,22 @@ const JSON_FILE_BYTES_MAX = 8 * LIMITS.valueBytesMax;
 /** The longest JSON of a value that a request takes beside any key. */
 const ESCAPED_BYTES_MAX = LIMITS.requestBytesMax - 13 * LIMITS.keyBytesMax - OPERATION_BYTES;
 
+/**
+ * The link to the present version of a volume of Kubernetes. An update switches this link, then adds
+ * and removes the links of single files beside it, and at last deletes the old version.
+ */
+const VOLUME_LINK = "..data";
+const READS_MAX = 5;
+
+/** The contents of a folder. Names are paths within it, with slashes, and those of folders end in one. */
+export interface Folder {
+  readonly values: ReadonlyMap<string, RawValue>;
+  /** The hidden and the excluded files and folders, which were not read. */
+  readonly leftOut: readonly string[];
+  /** The folders in which nothing was there to read. */
+  readonly empty: readonly string[];
+}
+
 /** A file or folder in the source. */
 interface Place {
   /** Its path as the user would write it. */
@@ -27,42 +43,124 @@ interface Place {
 }
 
 /**
- * Reads the values of all files that are not hidden, by their paths in the folder.
+ * Reads all files that are neither hidden nor excluded. If a link switches to another version of the
+ * folder meanwhile, as with Kubernetes and git-sync, it begins again.
  *
  * @throws {CommandFailure} if a file cannot be read, or a link leaves the folder
  */
-export function readFolder(path: string): Map<string, RawValue> {
-  const values = new Map<string, RawValue>();
-  visit({ path, name: "", ancestors: [] }, values);
-  return values;
-}
-
-function visit(place: Place, values: Map<string, RawValue>): void {
-  const { path, name, ancestors } = place;
-  let children: Place[] = [];
-  try {
-    const real = Deno.realPathSync(path);
-    checkTarget(real, ancestors);
-    const { isDirectory, isFile, size } = Deno.statSync(real);
-    if (isFile) values.set(name, valueOf(real, { isJson: /\.json$/i.test(name), size }));
-    else if (isDirectory) children = childrenOf(place, real);
-    else throw new Error("It is neither a file nor a folder");
-  } catch (error) {
-    const reason = error instanceof Deno.errors.NotFound
-      ? "It is a link to nothing, or its name is not UTF-8"
-      : reasonOf(error);
-    const message = `Cannot read "${printable(path)}": ${printable(reason)}; nothing was changed`;
-    throw new CommandFailure(message, { code: "file_not_readable" });
+export function readFolder(path: string, isExcluded: (name: string) => boolean): Folder {
+  for (let reads = 0; reads < READS_MAX; reads++) {
+    const reader = new FolderReader(path, isExcluded);
+    try {
+      reader.visit({ path, name: "", ancestors: [] });
+      if (reader.hasOneVersion()) return reader;
+    } catch (error) {
+      if (reader.hasOneVersion()) throw error;
+    }
   }
-  for (const child of children) visit(child, values);
+  throw unreadable(path, "It keeps switching to new versions");
 }
 
-function childrenOf({ path, name, ancestors }: Place, real: string): Place[] {
-  return readdirSync(real).filter((child) => !child.startsWith(".")).sort().map((child) => ({
-    path: join(path, child),
-    name: name === "" ? child : `${name}/${child}`,
-    ancestors: [...ancestors, real],
-  }));
+/** Returns `a/`, `a/b/` and `a/b/c` for `a/b/c`. */
+export function withItsFolders(name: string): string[] {
+  return [...Array.from(name.matchAll(/\//g), ({ index }) => name.slice(0, index + 1)), name];
+}
+
+/** One pass over a folder. */
+class FolderReader implements Folder {
+  readonly values = new Map<string, RawValue>();
+  readonly leftOut: string[] = [];
+  readonly empty: string[] = [];
+  readonly #isExcluded: (name: string) => boolean;
+  /** The real path of each link to a version, from before the first read through it. */
+  readonly #versions = new Map<string, string | null>();
+
+  constructor(path: string, isExcluded: (name: string) => boolean) {
+    this.#isExcluded = isExcluded;
+    this.#versions.set(path, realPathOrNull(path));
+  }
+
+  /** Whether no link has switched since the pass began. */
+  hasOneVersion(): boolean {
+    return this.#versions.entries().every(([link, real]) => realPathOrNull(link) === real);
+  }
+
+  visit(place: Place): void {
+    const { path, name, ancestors } = place;
+    let children: Place[] = [];
+    try {
+      const real = Deno.realPathSync(path);
+      checkTarget(real, ancestors);
+      const { isDirectory, isFile, size } = Deno.statSync(real);
+      if (isFile) this.values.set(name, valueOf(real, { isJson: /\.json$/i.test(name), size }));
+      else if (isDirectory) children = this.#childrenOf(place, real);
+      else throw new Error("It is neither a file nor a folder");
+    } catch (error) {
+      const isMissing = error instanceof Deno.errors.NotFound;
+      throw unreadable(
+        path,
+        isMissing ? "It is a link to nothing, or its name is not UTF-8" : reasonOf(error),
+      );
+    }
+    for (const child of children) this.visit(child);
+  }
+
+  #childrenOf({ path, name: own, ancestors }: Place, real: string): Place[] {
+    const children: Place[] = [];
+    for (const [child, childPath] of this.#entriesOf(path)) {
+      const name = own === "" ? child : `${own}/${child}`;
+      const listed = isFolder(childPath) ? `${name}/` : name;
+      if (child.startsWith(".") || this.#isExcluded(listed)) this.leftOut.push(listed);
+      else children.push({ path: childPath, name, ancestors: [...ancestors, real] });
+    }
+    if (children.length === 0 && own !== "") this.empty.push(`${own}/`);
+    return children;
+  }
+
+  /** Returns the path of each entry by its name. A volume's own entries come from its present version. */
+  #entriesOf(path: string): Map<string, string> {
+    const entriesIn = (folder: string) =>
+      readdirSync(folder).sort().map((name) => [name, join(folder, name)] as const);
+    const link = join(path, VOLUME_LINK);
+    const version = realPathOrNull(link);
+    if (version === null || !isFolder(version)) return new Map(entriesIn(path));
+    this.#versions.set(link, version);
+    const others = entriesIn(path).filter(([name, entry]) =>
+      !name.startsWith("..") && !isOfVolume(entry, name)
+    );
+    return new Map([...entriesIn(link), ...others]);
+  }
+}
+
+function unreadable(path: string, reason: string): CommandFailure {
+  const message = `Cannot read "${printable(path)}": ${printable(reason)}; nothing was changed`;
+  return new CommandFailure(message, { code: "file_not_readable" });
+}
+
+function realPathOrNull(path: string): string | null {
+  try {
+    return Deno.realPathSync(path);
+  } catch {
+    return null;
+  }
+}
+
+function isFolder(path: string): boolean {
+  try {
+    return statSync(path).isDirectory();
+  } catch {
+    // The visit reports it, unless it is left out.
+    return false;
+  }
+}
+
+/** Whether an entry is the link of a volume to one of its files, or has just been removed as one. */
+function isOfVolume(path: string, name: string): boolean {
+  try {
+    return readlinkSync(path) === join(VOLUME_LINK, name);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "ENOENT";
+  }
 }
 
 /** Refuses a link that would bring in what the folder does not show, such as the token in `.git`. */

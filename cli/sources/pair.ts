@@ -48,7 +48,7 @@ export interface Pairs {
   readonly pairs: readonly Pair[];
   /** Notes for the user on how the file was read. */
   readonly notes?: readonly string[];
-  /** A sign that the file is not what the user takes it for. It is no part of the result. */
+  /** A sign that the file is not what the user takes it for. */
   readonly warning?: string | undefined;
 }
 

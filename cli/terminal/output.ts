@@ -55,10 +55,7 @@ export class Output {
    *
    * @throws {CommandFailure} with the exit code 3 if it is that of a change, and cannot be written
    */
-  async result(
-    { json, text }: Result,
-    prefix = "",
-  ): Promise<void> {
+  async result({ json, text }: Result, prefix = ""): Promise<void> {
     try {
       await this.write(prefix + (this.isJson ? responseJson(json) : text));
     } catch (error) {

@@ -3,6 +3,7 @@
 import { KvError, type KvErrorCode } from "../kv_error.ts";
 import { when } from "../txn/compare.ts";
 import { put, remove } from "../txn/txn_operation.ts";
+import { batchesOf, type BatchLimits } from "./batch.ts";
 import type { RollbackChange, RollbackPlan, SkippedKey, SkipReason } from "./plan_rollback.ts";
 import { asOneChange, type BulkOptions, forEachConcurrently, type Send } from "./send.ts";
 
@@ -16,10 +17,16 @@ export interface RollbackResult {
   readonly revision: number;
 }
 
-/** The most operations of a transaction. */
-const BATCH_KEYS = 128;
-/** The characters of keys and values that fill a transaction. Each is at most six bytes in JSON. */
-const BATCH_LENGTH = 200_000;
+/** The part of a change that decides its size. */
+export type Write = Pick<RollbackChange, "key" | "past">;
+
+/** The limits of a transaction. Its size is in characters, each of which is at most six bytes in JSON. */
+export const ROLLBACK_BATCH: BatchLimits<Write> = {
+  itemsMax: 128,
+  sizeMax: 200_000,
+  sizeOf: ({ key, past }) => 2 * key.length + (past?.raw.json.length ?? 0),
+};
+
 /** The transactions in flight: enough to hide round trips, few enough to leave room for others. */
 const WIDTH = 4;
 
@@ -59,24 +66,9 @@ async function writeBatches(
     }
     onProgress?.(restored + skipped.length - plan.skipped.length);
   };
-  await forEachConcurrently(batchesOf(plan.changes), { width: WIDTH, signal, work });
+  const batches = batchesOf(plan.changes, ROLLBACK_BATCH);
+  await forEachConcurrently(batches, { width: WIDTH, signal, work });
   return { restored, skipped, revision };
-}
-
-function* batchesOf(changes: readonly RollbackChange[]): Generator<RollbackChange[]> {
-  let batch: RollbackChange[] = [];
-  let length = 0;
-  for (const change of changes) {
-    const own = 2 * change.key.length + (change.past?.raw.json.length ?? 0);
-    if (batch.length === BATCH_KEYS || (batch.length > 0 && length + own > BATCH_LENGTH)) {
-      yield batch;
-      batch = [];
-      length = 0;
-    }
-    batch.push(change);
-    length += own;
-  }
-  if (batch.length > 0) yield batch;
 }
 
 /** Writes all changes or none. Returns their revision, or the reason for none. */

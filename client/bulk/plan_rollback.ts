@@ -4,6 +4,7 @@ import type { TypeOf } from "@raftkv/core/api";
 import { rawOf, type RawValue } from "../wire/raw_json.ts";
 import { orNull } from "../kv_error.ts";
 import { isClaimKey } from "../lease/claim_keys.ts";
+import { mergeByKey } from "./key_order.ts";
 import {
   type BulkOptions,
   forEachConcurrently,
@@ -104,7 +105,7 @@ export async function planRollback(send: Send, options: RollbackOptions): Promis
   const changes: RollbackChange[] = [];
   const skipped: SkippedKey[] = [];
   let keys = 0;
-  for await (const { key, entries } of byKey<ListedEntry>(lists)) {
+  for await (const { key, entries } of mergeByKey<ListedEntry>(lists)) {
     if (++keys % PAGE_KEYS === 0) onProgress?.(keys);
     const [past = null, present = null] = entries;
     const undone = entries.at(-1) ?? null;
@@ -150,39 +151,6 @@ async function* entriesAt(
     }
     cursor = page.cursor;
   }
-}
-
-/** Merges sorted lists: yields each key with its entry in each list, or undefined. */
-async function* byKey<T extends { readonly key: string }>(
-  lists: readonly (AsyncIterable<T> | Iterable<T>)[],
-): AsyncGenerator<{ readonly key: string; readonly entries: readonly (T | undefined)[] }> {
-  const iterators = lists.map((list) =>
-    Symbol.asyncIterator in list ? list[Symbol.asyncIterator]() : list[Symbol.iterator]()
-  );
-  const next = async (at: number): Promise<T | undefined> => (await iterators[at]!.next()).value;
-  const heads: (T | undefined)[] = await Promise.all(lists.map((_, at) => next(at)));
-  for (;;) {
-    const keys = heads.flatMap((head) => head?.key ?? []);
-    if (keys.length === 0) return;
-    const key = keys.reduce((a, b) => a === b || bytesOf(a) < bytesOf(b) ? a : b);
-    const entries = heads.map((head) => head?.key === key ? head : undefined);
-    yield { key, entries };
-    for (const [at, entry] of entries.entries()) if (entry) heads[at] = await next(at);
-  }
-}
-
-/**
- * Returns a key with one character for each byte, so that `<` compares as the store does. A node shows
- * each byte that is not UTF-8 as a lone surrogate.
- */
-function bytesOf(key: string): string {
-  return key.replace(
-    /\P{ASCII}/gu,
-    (character) =>
-      character.isWellFormed()
-        ? String.fromCharCode(...encoder.encode(character))
-        : String.fromCharCode(character.charCodeAt(0) & 0xff),
-  );
 }
 
 const encoder = new TextEncoder();

@@ -1,7 +1,7 @@
 // Reads the rows of `raftkv du`.
 
-import { Buffer } from "node:buffer";
 import type { Client, ReadOptions } from "@raftkv/client";
+import { compareKeys } from "@raftkv/client/bulk/internal";
 import { LIMITS } from "@raftkv/core";
 
 /** The sums over some keys. */
@@ -67,7 +67,7 @@ export async function* rowsByName(client: Client, listing: Listing): AsyncGenera
   for (let left = listing.limit; left > 0;) {
     const page = await client.folder({ ...wanted, ...position, limit: Math.min(PAGE_ROWS, left) });
     const rows = rowsOf(page, 0);
-    yield* rows.sort((a, b) => Buffer.compare(nameOf(a), nameOf(b)));
+    yield* rows.sort((a, b) => compareKeys(nameOf(a), nameOf(b)));
     if (page.next === null) return;
     left -= rows.length;
     position = { startAfter: page.next, revision: page.revision };
@@ -88,8 +88,8 @@ function sizesOf({ count = 1, sizeBytes = 0, memoryBytes = 0 }: Partial<Sizes>):
   return { count, sizeBytes, memoryBytes };
 }
 
-function nameOf(row: { readonly prefix: string } | { readonly key: string }): Buffer {
-  return Buffer.from("key" in row ? row.key : row.prefix);
+function nameOf(row: { readonly prefix: string } | { readonly key: string }): string {
+  return "key" in row ? row.key : row.prefix;
 }
 
 /** Whether a request can name a prefix. Keys of etcd and Deno KV may be longer, or not UTF-8. */

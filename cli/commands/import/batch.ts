@@ -1,13 +1,9 @@
 // The pairs that an import stores in one transaction.
 
+import { Batch, type BatchLimits } from "@raftkv/client/bulk/internal";
 import { LIMITS } from "@raftkv/core";
 import type { PlacedPair } from "../../sources/input.ts";
 import type { Pair } from "../../sources/pair.ts";
-
-/** The most operations of a transaction. */
-export const BATCH_PAIRS_MAX: number = LIMITS.commitOperationsMax;
-/** Each unit of a length is at most three bytes, so a batch fits into a request of 1.5 MiB. */
-const BATCH_LENGTH_MAX = 400_000;
 
 /** Stores all of the pairs at one revision, or none. Their keys differ. */
 export type PairWriter = (pairs: readonly Pair[]) => Promise<unknown>;
@@ -17,36 +13,33 @@ export interface NumberedPair extends PlacedPair {
   readonly before: number;
 }
 
-/** Pairs with different keys, in the order of the input. The first may have any size. */
-export class Batch {
-  readonly writer: PairWriter;
-  readonly items: NumberedPair[] = [];
-  /** The size of its pairs, in characters. */
-  length = 0;
+/** The most operations of a transaction. */
+export const BATCH_PAIRS_MAX: number = LIMITS.commitOperationsMax;
+
+/** Each unit of a size is at most three bytes, so a batch fits into a request of 1.5 MiB. */
+const IMPORT_BATCH: BatchLimits<NumberedPair> = {
+  itemsMax: BATCH_PAIRS_MAX,
+  sizeMax: 400_000,
+  // A key is not JSON yet, and an escape has six bytes.
+  sizeOf: ({ pair }) => 2 * pair.key.length + pair.value.json.length,
+};
+
+/** Pairs with different keys, in the order of the input. */
+export class PairBatch extends Batch<NumberedPair> {
   readonly #keys = new Set<string>();
 
-  constructor(writer: PairWriter) {
-    this.writer = writer;
+  constructor(first: NumberedPair) {
+    super(IMPORT_BATCH);
+    this.maybeAdd(first);
   }
 
-  /** Whether a further pair fits. */
-  takes(pair: Pair, writer: PairWriter): boolean {
-    return writer === this.writer && this.items.length < BATCH_PAIRS_MAX &&
-      this.length + lengthOf(pair) <= BATCH_LENGTH_MAX && !this.#keys.has(pair.key);
-  }
-
-  add(item: NumberedPair): void {
-    this.items.push(item);
-    this.length += lengthOf(item.pair);
+  override maybeAdd(item: NumberedPair): boolean {
+    if (this.#keys.has(item.pair.key) || !super.maybeAdd(item)) return false;
     this.#keys.add(item.pair.key);
+    return true;
   }
 
-  sharesKeyWith(other: Batch): boolean {
+  sharesKeyWith(other: PairBatch): boolean {
     return !this.#keys.isDisjointFrom(other.#keys);
   }
-}
-
-/** A key is not JSON yet, and an escape has six bytes. */
-function lengthOf({ key, value }: Pair): number {
-  return 2 * key.length + value.json.length;
 }

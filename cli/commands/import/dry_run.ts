@@ -6,9 +6,9 @@ import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { clauseOf } from "../../failures.ts";
 import { counted } from "../../parse/units.ts";
 import { printableJson, printableKey, shortened, shownPair } from "../../terminal/printable.ts";
-import { ImportSizes } from "../../bulk/footprints.ts";
 import { UndoCheck } from "../../bulk/undo_check.ts";
 import { needsEtcdApi } from "./beyond_limits.ts";
+import { ImportSizes } from "./sizes.ts";
 import { explainFailure } from "./failure.ts";
 import type { Input } from "../../sources/input.ts";
 import { describeLeased } from "../../sources/pair.ts";
@@ -21,7 +21,7 @@ const KEY_COLUMNS = 80;
 /** Reads an input to its end. Its result and its exit code do not depend on the cluster. */
 export async function dryRun(
   invocation: Invocation,
-  { input: { format, notes, pairs }, skip, signal }: {
+  { input: { format, notes, warning, pairs }, skip, signal }: {
     readonly input: Input;
     readonly skip: number;
     readonly signal: AbortSignal;
@@ -56,7 +56,7 @@ export async function dryRun(
   if (count > KEYS_SHOWN) first.push("…");
   const text = `would store ${counted(count, "pair")}, read as ${format}${describeLeased(leased)}`;
   await output.result({
-    json: { count, leased, format, notes },
+    json: { count, leased, format, notes, warning },
     text: [...first, text].join("\n"),
   });
   if (refused > KEYS_SHOWN) refusals.push(`and at ${counted(refused - KEYS_SHOWN, "more key")}`);
@@ -64,7 +64,7 @@ export async function dryRun(
     ...refusals,
     ...count === 0 ? [] : await askCluster(invocation, { sizes, signal }),
   ];
-  for (const warning of warnings) await output.note(warning);
+  for (const each of warnings) await output.note(each);
   if (output.isJson && warnings.length > 0) await stderr.write(`${printableJson({ warnings })}\n`);
   return EXIT.ok;
 }

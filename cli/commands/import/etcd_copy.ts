@@ -1,5 +1,6 @@
 // Copies the keys of etcd: first those without a lease, then each lease with its keys.
 
+import { batchesOf, batchesOfStream, type BatchLimits } from "@raftkv/client/bulk/internal";
 import type { EtcdPair } from "@raftkv/server/etcd-client";
 import { isInDoubt } from "../../failures.ts";
 import type { ImportCounts } from "./stop_report.ts";
@@ -7,7 +8,12 @@ import { type EtcdSource, sizeOf } from "../../etcd/source.ts";
 import { commandFailureOf, describeKey, type EtcdTarget } from "../../etcd/target.ts";
 
 /** The limits of a transaction. */
-const BATCH = { keysMax: 128, bytesMax: 1_048_576, keyBytesMax: 2_048 };
+const BATCH: BatchLimits<EtcdPair> = {
+  itemsMax: 128,
+  sizeMax: 1_048_576,
+  // A long key is a batch of its own, so that its failure names it.
+  sizeOf: (pair) => pair.key.length > 2_048 ? Infinity : sizeOf(pair),
+};
 const LEASES_AT_ONCE = 16;
 
 /** One import, and its counts. */
@@ -33,7 +39,8 @@ export class EtcdCopy implements ImportCounts {
   async run(revision: number, skip: number): Promise<void> {
     // They wait for the end, so that a short lease does not expire during a long import.
     const leased: EtcdPair[] = [];
-    for await (const batch of batchesOf(this.#unleased({ revision, skip, leased }))) {
+    const unleased = this.#unleased({ revision, skip, leased });
+    for await (const batch of batchesOfStream(unleased, BATCH)) {
       await this.#store(batch);
       this.done += batch.length;
     }
@@ -84,7 +91,7 @@ export class EtcdCopy implements ImportCounts {
     }
     await this.#target.grant(lease, seconds);
     this.leases += 1;
-    for await (const batch of batchesOf(pairs.filter((pair) => !isClaim(pair)))) {
+    for (const batch of batchesOf(pairs.filter((pair) => !isClaim(pair)), BATCH)) {
       await this.#store(batch);
     }
     return pairs.filter(isClaim);
@@ -106,23 +113,4 @@ export class EtcdCopy implements ImportCounts {
 function isClaim({ key, lease }: EtcdPair): boolean {
   const name = new TextDecoder().decode(key);
   return name.endsWith(lease.toString(16)) || name.endsWith(`${lease}`);
-}
-
-/** A large key or value is a batch of its own, so that its failure names it. */
-async function* batchesOf(
-  pairs: AsyncIterable<EtcdPair> | Iterable<EtcdPair>,
-): AsyncGenerator<EtcdPair[]> {
-  let batch: EtcdPair[] = [];
-  let bytes = 0;
-  for await (const pair of pairs) {
-    const size = pair.key.length > BATCH.keyBytesMax ? Infinity : sizeOf(pair);
-    if (batch.length === BATCH.keysMax || (batch.length > 0 && bytes + size > BATCH.bytesMax)) {
-      yield batch;
-      batch = [];
-      bytes = 0;
-    }
-    batch.push(pair);
-    bytes += size;
-  }
-  if (batch.length > 0) yield batch;
 }

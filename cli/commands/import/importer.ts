@@ -3,7 +3,7 @@
 
 import { type Kv, KvError, put, type Timers } from "@raftkv/client";
 import { isInDoubt } from "../../failures.ts";
-import { Batch, type NumberedPair, type PairWriter } from "./batch.ts";
+import { type NumberedPair, PairBatch, type PairWriter } from "./batch.ts";
 import type { PlacedPair } from "../../sources/input.ts";
 import type { Pair } from "../../sources/pair.ts";
 import type { ImportCounts } from "./stop_report.ts";
@@ -99,8 +99,8 @@ class BatchSender {
   /** The failure that is first in the input. */
   failure: ImportFailure | null = null;
   readonly #options: ImportOptions;
-  readonly #inFlight = new Map<Batch, Promise<void>>();
-  #open: Batch | null = null;
+  readonly #inFlight = new Map<PairBatch, Promise<void>>();
+  #open: { readonly batch: PairBatch; readonly writer: PairWriter } | null = null;
   #endLinger = () => {};
   /** Resolves once the last closed batch is in flight, or is given up. */
   #sent = Promise.resolve();
@@ -112,13 +112,11 @@ class BatchSender {
   /** Adds a pair. Waits while an earlier batch waits, so that the input is read no faster than stored. */
   async add(item: NumberedPair): Promise<void> {
     const writer = this.#options.writerOf(item.pair);
-    if (this.#open?.takes(item.pair, writer) === false) this.#close();
+    if (this.#open?.writer === writer && this.#open.batch.maybeAdd(item)) return;
+    this.#close();
     await this.#sent;
-    if (this.#open === null) {
-      this.#open = new Batch(writer);
-      this.#endLinger = this.#options.after(LINGER_MS, () => this.#close());
-    }
-    this.#open.add(item);
+    this.#open = { batch: new PairBatch(item), writer };
+    this.#endLinger = this.#options.after(LINGER_MS, () => this.#close());
   }
 
   /** Sends the rest, and waits for all responses. */
@@ -133,25 +131,25 @@ class BatchSender {
   }
 
   #close(): void {
-    const batch = this.#open;
-    if (batch === null) return;
+    const open = this.#open;
+    if (open === null) return;
     this.#open = null;
     this.#endLinger();
-    this.#sent = this.#send(batch);
+    this.#sent = this.#send(open.batch, open.writer);
   }
 
-  async #send(batch: Batch): Promise<void> {
+  async #send(batch: PairBatch, writer: PairWriter): Promise<void> {
     while (!this.#hasRoomFor(batch)) await Promise.race(this.#inFlight.values());
     // A batch keeps its place until all before it are stored, so the import cannot run far past a refusal.
-    const done = Promise.all([...this.#inFlight.values(), this.#store(batch.items, batch.writer)]);
+    const done = Promise.all([...this.#inFlight.values(), this.#store(batch.items, writer)]);
     this.#inFlight.set(batch, done.then(() => void this.#inFlight.delete(batch)));
   }
 
-  #hasRoomFor(batch: Batch): boolean {
+  #hasRoomFor(batch: PairBatch): boolean {
     const { concurrency = IMPORT_CONCURRENCY } = this.#options;
     const others = [...this.#inFlight.keys()];
-    const length = others.reduce((sum, other) => sum + other.length, batch.length);
-    return others.length === 0 || (others.length < concurrency && length <= IMPORT_BYTES &&
+    const size = others.reduce((sum, other) => sum + other.size, batch.size);
+    return others.length === 0 || (others.length < concurrency && size <= IMPORT_BYTES &&
       !others.some((other) => other.sharesKeyWith(batch)));
   }
 

@@ -12,17 +12,18 @@ import {
 import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
-import { clauseOf, CommandFailure, UsageError } from "../../failures.ts";
+import { UsageError } from "../../failures.ts";
 import { prefixIn } from "../../parse/keys.ts";
 import { describeTime, momentIn, revisionAt } from "../../parse/moment.ts";
 import { counted } from "../../parse/units.ts";
-import { stopSignal } from "../../stop_signal.ts";
 import { confirm } from "../../terminal/confirm.ts";
 import { printableKey } from "../../terminal/printable.ts";
 import { withProgress } from "../../terminal/progress.ts";
-import { measureRollback } from "../../bulk/footprints.ts";
+import { measureRollback, transactionsOf } from "../../bulk/footprints.ts";
 import { UndoCheck } from "../../bulk/undo_check.ts";
-import { lineToPaste, noteFragile, rollbackLine } from "../../bulk/rollback_line.ts";
+import { runInterruptible } from "../../bulk/interruptible.ts";
+import { NOT_ATOMIC, reportChange } from "../../bulk/report.ts";
+import { lineToPaste } from "../../bulk/rollback_line.ts";
 
 /** The state to go back to. */
 interface Target {
@@ -65,7 +66,9 @@ export async function rollback(
       `skipping ${counted(leased, "key")} with a lease; if none is a lock, add --include-leased`,
     );
   }
-  const { footprint, fragile } = await measureRollback(client, plan);
+  if (transactionsOf(plan.changes) > 1) await output.note(NOT_ATOMIC);
+  const measured = await measureRollback(client, plan.changes);
+  const { footprint } = measured;
   const check = await UndoCheck.begin(invocation, client);
   const warning = plan.changes.length === 0 ? null : await check.forecast(footprint);
   if (flags.has("dry-run") || plan.changes.length === 0) {
@@ -88,25 +91,21 @@ export async function rollback(
     ...planned,
     mayResume,
   });
-  const outcome = await check.conclude({ to: plan.revision, until: revision });
-  const reverse = { prefix, to: plan.revision, until: revision };
-  const line = rollbackLine(reverse, invocation.flags);
-  const undo = { ...outcome, ...outcome.undoable === false ? {} : { undo: line } };
-  await output.result({
-    json: { ...source, restored, skipped, revision, ...undo },
+  const { undoable } = await reportChange(invocation, {
+    check,
+    measured,
+    rollbacks: [{ prefix, to: plan.revision, until: revision }],
+    isOffered: true,
+    json: { ...source, restored, skipped, revision },
     text: [
       ...skipped.map(describeSkipped),
-      `rolled back ${
-        counted(restored, "key")
-      } and skipped ${skipped.length}, at revision ${revision}`,
+      `rolled back ${counted(restored, "key")} and skipped ${skipped.length}, ` +
+      `at revision ${revision}`,
     ].join("\n"),
   });
-  if (restored === 0 || outcome.undoable === false) return EXIT.ok;
-  await check.offer(outcome, lineToPaste(reverse, invocation));
-  const kept = restoredWithLease(plan, skipped);
+  const kept = undoable === false ? 0 : restoredWithLease(plan, skipped);
   // With --include-leased the undo could free a lock that was taken during this rollback.
   if (kept > 0) await output.note(`that skips the ${counted(kept, "restored key")} with a lease`);
-  await noteFragile(output, fragile);
   return EXIT.ok;
 }
 
@@ -167,36 +166,26 @@ async function planOf(
 }
 
 async function apply(
-  { context, flags, output }: Invocation<"include-leased">,
+  invocation: Invocation<"include-leased">,
   client: Client,
   { prefix, target: { revision: to, from }, plan, mayResume }: Planned & {
     readonly mayResume: boolean;
   },
 ): Promise<RollbackResult> {
-  const includeLeased = flags.has("include-leased");
-  const resume = lineToPaste({ prefix, to, until: plan.until, from, includeLeased }, {
-    flags,
-    context,
-  });
+  const includeLeased = invocation.flags.has("include-leased");
+  const resume = lineToPaste({ prefix, to, until: plan.until, from, includeLeased }, invocation);
   // The plan has the values, but a second run would read them from a history that this one compacts.
-  await output.note(
+  await invocation.output.note(
     mayResume
       ? `to resume after an interruption: ${resume}`
       : "do not interrupt this: the history may lose the revisions that it needs to resume",
   );
-  using stop = stopSignal(context);
-  const total = plan.changes.length;
-  let done = 0;
-  try {
-    return await withProgress(context.stderr, { total }, (show) => {
-      const onProgress = (keys: number) => show(done = keys);
-      return client.applyRollback(plan, { signal: stop.signal, onProgress });
-    });
-  } catch (error) {
-    const message = `The rollback stopped after ${done} of ${counted(total, "key")}: ` +
-      `${clauseOf(error)}; ${mayResume ? "resume" : "try to resume"} with ${resume}`;
-    throw new CommandFailure(message, { code: "incomplete", exitCode: EXIT.unknown });
-  }
+  return await runInterruptible(invocation, {
+    name: "rollback",
+    total: plan.changes.length,
+    advice: `${mayResume ? "resume" : "try to resume"} with ${resume}`,
+    work: (options) => client.applyRollback(plan, options),
+  });
 }
 
 /** The number of changes that a person sees before the question. */

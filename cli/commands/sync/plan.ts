@@ -1,79 +1,98 @@
 // The plan of a sync: that of a rollback to the entries of the source.
 
-import {
-  type Client,
-  type PastEntry,
-  put,
-  type RawValue,
-  remove,
-  type RollbackChange,
-  type RollbackPlan,
-  when,
-} from "@raftkv/client";
+import type { Client, RollbackChange, SkipReason } from "@raftkv/client";
+import { Batch, type BatchLimits, type Write } from "@raftkv/client/bulk/internal";
 import { LIMITS } from "@raftkv/core";
+import type { Sink } from "../../context.ts";
 import { OPERATION_BYTES, sizeOfText } from "../../sources/stored_form.ts";
+import { withProgress } from "../../terminal/progress.ts";
+import type { Source } from "./source.ts";
 
-/** The writes that make a prefix equal to a source. */
-export interface SyncPlan extends RollbackPlan {
-  readonly prefix: string;
-  /** The number of keys that stay only because nothing may be deleted. */
-  readonly extra: number;
-  /** Whether it fits into one transaction. */
+/** The state that a sync brings about. */
+export interface SyncGoal {
+  readonly source: Source;
+  readonly mayDelete: boolean;
+}
+
+/** A key that differs from the source, and that the sync leaves alone. */
+export interface Skipped {
+  readonly key: string;
+  readonly reason: SkipReason | "left_out";
+}
+
+/** The differences between a prefix and a source. */
+export interface SyncPlan extends SyncGoal {
+  /** The revision at which the prefix was read. */
+  readonly revision: number;
+  /** The writes, in order of their keys. */
+  readonly changes: readonly RollbackChange[];
+  readonly skipped: readonly Skipped[];
+  /** The keys that stay only because nothing may be deleted. */
+  readonly extra: readonly string[];
+  /** If nothing may be deleted, the keys that the source lacks and that would be skipped otherwise. */
+  readonly foreign: readonly string[];
+  /** Whether the writes fit into one transaction. */
   readonly isAtomic: boolean;
   /** Whether a key of the source differs, or a key is to be deleted. */
   readonly hasDifference: boolean;
 }
 
-/** Compares a prefix with the entries of a source. It changes nothing. */
+/** The limits of one request, in which each write also has a comparison of its key. */
+export const TRANSACTION: BatchLimits<Write> = {
+  itemsMax: LIMITS.commitOperationsMax,
+  sizeMax: LIMITS.requestBytesMax,
+  sizeOf: ({ key, past }) =>
+    OPERATION_BYTES + 2 * sizeOfText(JSON.stringify(key)) + sizeOfText(past?.raw.json ?? ""),
+};
+
+/**
+ * Compares a prefix with the entries of a source. It changes nothing.
+ *
+ * @param options `stderr` receives the progress.
+ */
 export async function planSync(
-  client: Client,
-  { prefix, entries, mayDelete, onProgress }: {
-    readonly prefix: string;
-    readonly entries: readonly PastEntry[];
-    readonly mayDelete: boolean;
-    readonly onProgress: (keys: number) => void;
-  },
+  { source, mayDelete }: SyncGoal,
+  { client, stderr }: { readonly client: Client; readonly stderr: Sink },
 ): Promise<SyncPlan> {
-  const plan = await client.planRollback({ prefix, to: entries, onProgress });
+  const { prefix, entries } = source;
+  const plan = await withProgress(
+    stderr,
+    { unit: "keys compared" },
+    (onProgress) => client.planRollback({ prefix, to: entries, onProgress }),
+  );
+  const { put = [], left_out: leftOut = [], lacking = [] } = Object.groupBy(
+    plan.changes,
+    ({ key, past }) => past !== null ? "put" : source.leavesOut(key) ? "left_out" : "lacking",
+  );
+  const meant = new Set(mayDelete ? [...put, ...lacking] : put);
+  const changes = plan.changes.filter((change) => meant.has(change));
   const wanted = new Set(entries.map(({ key }) => key));
-  const isMeant = ({ key }: { readonly key: string }) => mayDelete || wanted.has(key);
-  const changes = plan.changes.filter(isMeant);
-  const skipped = plan.skipped.filter(isMeant);
+  const skippedFiles = plan.skipped.filter(({ key }) => wanted.has(key));
+  const spared: Skipped[] = [
+    ...plan.skipped,
+    ...leftOut.map(({ key }) => ({ key, reason: "left_out" as const })),
+  ];
+  const transaction = new Batch(TRANSACTION);
   return {
-    ...plan,
-    prefix,
+    source,
+    mayDelete,
+    revision: plan.revision,
     changes,
-    skipped,
-    extra: plan.changes.length - changes.length,
-    isAtomic: fitsOneTransaction(changes),
-    hasDifference: changes.length > 0 || skipped.some(({ key }) => wanted.has(key)),
+    skipped: mayDelete ? spared : skippedFiles,
+    extra: mayDelete ? [] : lacking.map(({ key }) => key),
+    foreign: mayDelete ? [] : spared.map(({ key }) => key).filter((key) => !wanted.has(key)),
+    isAtomic: changes.every((change) => transaction.maybeAdd(change)) &&
+      transaction.size <= TRANSACTION.sizeMax,
+    hasDifference: changes.length > 0 || skippedFiles.length > 0,
   };
 }
 
-function fitsOneTransaction(changes: readonly RollbackChange[]): boolean {
-  const sizeOf = ({ key, past }: RollbackChange) =>
-    OPERATION_BYTES + 2 * sizeOfText(JSON.stringify(key)) + sizeOfText(past?.raw.json ?? "");
-  return changes.length <= LIMITS.commitOperationsMax &&
-    changes.reduce((sum, change) => sum + sizeOf(change), 0) <= LIMITS.requestBytesMax;
-}
-
-/** Writes an atomic plan, and returns its revision. Returns null if one of its keys has changed. */
-export async function commitAtOnce(client: Client, { changes }: SyncPlan): Promise<number | null> {
-  const { succeeded, revision } = await client.txn()
-    .if(...changes.map(({ key, modRevision }) => when(key).modRevision("=", modRevision)))
-    .then(...changes.map(({ key, past }) => past === null ? remove(key) : put(key, past.raw)))
-    .commit();
-  return succeeded ? revision : null;
-}
-
-/** Reads the values that a plan replaces or deletes. */
-export async function oldValuesOf(client: Client, plan: SyncPlan): Promise<Map<string, RawValue>> {
-  const { prefix, revision, changes } = plan;
-  const keys = new Set(changes.filter(({ kind }) => kind !== "create").map(({ key }) => key));
-  const values = new Map<string, RawValue>();
-  if (keys.size === 0) return values;
-  for await (const { key, raw } of client.list({ prefix, revision, pageSize: 1_000 })) {
-    if (keys.has(key)) values.set(key, raw);
-  }
-  return values;
+/** Returns the puts and the deletions of a plan. */
+export function partsOf(
+  { changes }: SyncPlan,
+): Record<"puts" | "deletions", readonly RollbackChange[]> {
+  return {
+    puts: changes.filter(({ kind }) => kind !== "delete"),
+    deletions: changes.filter(({ kind }) => kind === "delete"),
+  };
 }

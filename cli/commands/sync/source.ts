@@ -1,55 +1,93 @@
 // The entries that a prefix should have, from a file or a folder.
 
+import ignore from "ignore";
 import type { PastEntry, RawValue } from "@raftkv/client";
+import { compareKeys } from "@raftkv/client/bulk/internal";
 import type { Invocation } from "../../command.ts";
+import { isServerUrl, isSqlite } from "../../deno_kv/location.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 import { counted } from "../../parse/units.ts";
-import { printable, shortened } from "../../terminal/printable.ts";
-import { isServerUrl, isSqlite } from "../../deno_kv/location.ts";
-import { openSource } from "../import/failure.ts";
+import { type Folder, readFolder, withItsFolders } from "../../sources/folder.ts";
 import { formatAmong, FORMATS, isYamlName } from "../../sources/pair.ts";
 import { refusalOf, storedFormOf } from "../../sources/stored_form.ts";
-import { compareKeys } from "../../bulk/footprints.ts";
-import { readFolder } from "../../sources/folder.ts";
+import { openSource } from "../import/failure.ts";
+import { guessWarning, namesOf, sourceWarnings, yamlWarnings } from "./warnings.ts";
 
-/** A message cuts a key of this length. */
-const KEY_COLUMNS = 200;
+/** A file or a folder that was read. */
+export interface Source {
+  readonly prefix: string;
+  /** The entries as a node would store them, in the order of their keys. */
+  readonly entries: readonly PastEntry[];
+  /** The prefixes of its empty folders. */
+  readonly emptyFolders: readonly string[];
+  /** Tell the user how it was read. */
+  readonly warnings: readonly string[];
+  /** Whether a key belongs to a hidden file that exists, or to a pattern of `--exclude`. */
+  leavesOut(key: string): boolean;
+}
+
+type Contents = Folder & { readonly warnings: readonly string[] };
+type IsExcluded = (name: string) => boolean;
 
 /**
- * Reads the whole source, and returns its entries as a node would store them, in the order of their keys.
- * The notes tell how it was read.
+ * Reads the whole source.
  *
  * @throws {CommandFailure} if it has any error, or a node would refuse an entry
  */
 export async function readSource(
-  invocation: Invocation<never, "format">,
+  invocation: Invocation<never, "format" | "exclude">,
   { path, prefix }: { readonly path: string; readonly prefix: string },
-): Promise<{ readonly entries: readonly PastEntry[]; readonly notes: readonly string[] }> {
+): Promise<Source> {
   const isFolder = path !== "-" && (await Deno.stat(path).catch(() => null))?.isDirectory === true;
   if (isFolder && invocation.flags.get("format") !== undefined) {
     throw new UsageError(`Cannot use --format: "${path}" is a folder, in which each file is a key`);
   }
-  const { values, notes } = isFolder
-    ? { values: readFolder(path), notes: [] }
-    : await readFile(invocation, path);
-  const entries = Array.from(values, ([name, value]) => {
-    const key = prefix + name;
-    const raw = storedFormOf(value);
-    const reason = refusalOf({ key, value: raw });
-    if (reason === null) return { key, raw };
-    const shown = shortened(printable(key), KEY_COLUMNS);
-    const message = `Cannot store ${shown}: ${reason}; nothing was changed`;
-    throw new CommandFailure(message, { code: "bad_line" });
-  });
-  return { entries: entries.sort((a, b) => compareKeys(a.key, b.key)), notes };
+  const isExcluded = matcherOf(invocation.flags.all("exclude"));
+  const { values, leftOut, empty, warnings } = isFolder
+    ? await contentsOfFolder(path, isExcluded)
+    : await contentsOfFile(invocation, { path, isExcluded });
+  const entries = Array.from(values, ([name, value]) => entryOf(prefix + name, value))
+    .sort((a, b) => compareKeys(a.key, b.key));
+  const unread = new Set(leftOut);
+  return {
+    prefix,
+    entries,
+    emptyFolders: empty.map((name) => prefix + name),
+    warnings: [...warnings, ...sourceWarnings({ prefix, entries, leftOut })],
+    leavesOut: (key) => {
+      const name = key.slice(prefix.length);
+      return isExcluded(name) || withItsFolders(name).some((each) => unread.has(each));
+    },
+  };
 }
 
-async function readFile(
+/** Returns the test of names against patterns, which have the syntax of `.gitignore`. */
+function matcherOf(patterns: readonly string[]): IsExcluded {
+  // A pattern is no comment, and the rest of a key may begin with a slash or a full stop.
+  const rules = ignore({ ignoreCase: false, allowRelativePaths: true })
+    .add(patterns.map((pattern) => pattern.replace(/^#/, "\\#")));
+  return (name) => patterns.length > 0 && name !== "" && rules.ignores(name);
+}
+
+function entryOf(key: string, value: RawValue): PastEntry {
+  const raw = storedFormOf(value);
+  const reason = refusalOf({ key, value: raw });
+  if (reason === null) return { key, raw };
+  const message = `Cannot store ${namesOf([key])}: ${reason}; nothing was changed`;
+  throw new CommandFailure(message, { code: "bad_line" });
+}
+
+async function contentsOfFolder(path: string, isExcluded: IsExcluded): Promise<Contents> {
+  const { values, leftOut, empty } = readFolder(path, isExcluded);
+  return { values, leftOut, empty, warnings: await yamlWarnings(values) };
+}
+
+async function contentsOfFile(
   { context, flags }: Invocation<never, "format">,
-  path: string,
-): Promise<{ readonly values: Map<string, RawValue>; readonly notes: readonly string[] }> {
+  { path, isExcluded }: { readonly path: string; readonly isExcluded: IsExcluded },
+): Promise<Contents> {
   // Detection could take YAML with commas for CSV, and --delete would then delete the right keys.
-  const format = formatAmong(FORMATS, flags.get("format")) ??
+  const given = formatAmong(FORMATS, flags.get("format")) ??
     (isYamlName(path) ? "yaml" : undefined);
   const noFile = new UsageError(`Cannot sync "${path}": Copy a database with raftkv import`);
   if (isServerUrl(path)) throw noFile;
@@ -59,16 +97,22 @@ async function readFile(
     throw noFile;
   }
   const values = new Map<string, RawValue>();
+  const leftOut = new Set<string>();
   let leased = 0;
   try {
     const { openInput } = await import("../../sources/input.ts");
-    const { pairs, notes = [], warning } = await openInput(content, { format, path });
-    for await (const { pair } of pairs) {
-      if (pair.isLeased === true) leased++;
+    const input = await openInput(content, { format: given, path });
+    for await (const { pair } of input.pairs) {
+      if (isExcluded(pair.key)) leftOut.add(pair.key);
+      else if (pair.isLeased === true) leased++;
       else values.set(pair.key, pair.value);
     }
-    const leftOut = leased > 0 ? `left out ${counted(leased, "key")} that had a lease` : undefined;
-    return { values, notes: [...notes, warning, leftOut].filter((note) => note !== undefined) };
+    const warnings = [
+      ...input.notes ?? [],
+      input.warning ?? (given === undefined ? guessWarning(path, input.format) : undefined),
+      leased > 0 ? `left out ${counted(leased, "key")} that had a lease` : undefined,
+    ].filter((warning) => warning !== undefined);
+    return { values, leftOut: [...leftOut], empty: [], warnings };
   } catch (error) {
     const message = `Cannot read "${path}": ${reasonOf(error)}; nothing was changed`;
     throw new CommandFailure(message, { code: "bad_line" });

@@ -44,3 +44,16 @@ Deno.test("diff compares lists if the node's scan of the history times out", () 
     const { stdout } = await command(`diff ${revision - 1} ${revision} ${flags}`);
     assertEquals([stdout, scans], ["+ b = 1\n", 1]);
   }));
+
+Deno.test("diff tells keys apart that are not UTF-8", () =>
+  withNode(async ({ kv, env, command }) => {
+    const call = async (method: string, byte: number) => {
+      const body = JSON.stringify({ key: Uint8Array.of(0x62, byte).toBase64() });
+      const url = `${env.RAFTKV_ENDPOINTS}/v3/kv/${method}`;
+      await (await fetch(url, { method: "POST", body })).text();
+    };
+    for (const byte of [0x80, 0x81]) await call("put", byte);
+    const { revision } = await kv.put("b\u00e9", 1);
+    await call("deleterange", 0x80);
+    assertEquals((await command(`diff ${revision}`)).stdout, '- "b\\udc80" = \n');
+  }));

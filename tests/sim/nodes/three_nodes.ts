@@ -12,9 +12,9 @@ const SETTLE_MS = 3_000;
 /** Runs a script once two members have joined the first. No promise may break meanwhile. */
 export async function withThreeNodes(
   script: (site: VirtualCluster, storm: Storm) => Promise<void>,
-  changes: Partial<Plan> = {},
+  { seed = 1, ...changes }: Partial<Plan> & { readonly seed?: number } = {},
 ): Promise<void> {
-  const world = new World(1);
+  const world = new World(seed);
   const plan = { ...planOf(1), founders: 1, joiners: 2, heals: true, versionMax: null };
   const site = new VirtualCluster(world, {
     ...plan,

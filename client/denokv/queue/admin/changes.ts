@@ -4,6 +4,7 @@
 // several operators only one moves it, and a repeated request moves nothing. One request carries many
 // such transactions.
 
+import { batchesOf, type BatchLimits } from "@raftkv/client/bulk/internal";
 import type { KeyValueJson } from "@raftkv/core/api";
 import { failedEntry, retryableObjectOf } from "./messages.ts";
 import { idOfKey, prefixOfQueue, readyKeyOf, signalKeyOf } from "./paths.ts";
@@ -37,8 +38,11 @@ export interface ChangeOptions {
 
 /** A request has at most 128 operations: three for each retry, and two for the signal. */
 const BATCH_MESSAGES = 42;
-/** The characters of JSON that fill a request, unless one message needs more. */
-const BATCH_LENGTH = 200_000;
+const BATCH: BatchLimits<TxnJson> = {
+  itemsMax: BATCH_MESSAGES,
+  sizeMax: 200_000,
+  sizeOf: (txn) => JSON.stringify(txn).length,
+};
 const PAGE_MESSAGES = 10 * BATCH_MESSAGES;
 
 /** The fields that a message gains by failing. */
@@ -107,7 +111,7 @@ async function change(
     const txns = entries.flatMap((entry) => txnOf(entry) ?? []);
     handled.gone += page.length - entries.length;
     handled.unreadable += entries.length - txns.length;
-    for (const batch of batchesOf(txns)) {
+    for (const batch of batchesOf(txns, BATCH)) {
       signal?.throwIfAborted();
       const held = await store.commitEach([...batch, ...always]);
       const changed = held.slice(0, batch.length).filter(Boolean).length;
@@ -144,20 +148,4 @@ async function* pagesOf(
     if (cursor === null) return;
     start = `${items.at(-1)!.key}\0`;
   }
-}
-
-function* batchesOf(txns: readonly TxnJson[]): Generator<TxnJson[]> {
-  let batch: TxnJson[] = [];
-  let length = 0;
-  for (const txn of txns) {
-    const own = JSON.stringify(txn).length;
-    if (batch.length === BATCH_MESSAGES || (batch.length > 0 && length + own > BATCH_LENGTH)) {
-      yield batch;
-      batch = [];
-      length = 0;
-    }
-    batch.push(txn);
-    length += own;
-  }
-  if (batch.length > 0) yield batch;
 }

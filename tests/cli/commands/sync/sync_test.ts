@@ -1,48 +1,7 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { dirname } from "node:path";
-import type { Kv } from "@raftkv/client";
-import { TemporaryDirectory } from "../../../support/harness/temporary_directory.ts";
 import type { Given } from "../../fake_surroundings.ts";
 import { withNode, withToken } from "../../in_process_node.ts";
-
-type Files = Readonly<Record<string, string | Uint8Array>>;
-
-function folderOf(files: Files): TemporaryDirectory {
-  const folder = new TemporaryDirectory();
-  for (const [name, content] of Object.entries(files)) {
-    const path = `${folder.path}/${name}`;
-    Deno.mkdirSync(dirname(path), { recursive: true });
-    Deno.writeFileSync(
-      path,
-      typeof content === "string" ? new TextEncoder().encode(content) : content,
-    );
-  }
-  return folder;
-}
-
-function manyFiles(count: number, content = "v"): Files {
-  return Object.fromEntries(Array.from({ length: count }, (_, at) => [`k${at}`, content]));
-}
-
-async function contentsOf(kv: Kv): Promise<Record<string, string>> {
-  return Object.fromEntries(await Array.fromAsync(kv.list(), ({ key, raw }) => [key, raw.json]));
-}
-
-async function revisionOf(kv: Kv): Promise<number> {
-  return (await kv.listPage({ limit: 1 })).revision;
-}
-
-/** A person at a terminal who does something else before the answer. */
-function answering(answer: string, before: () => Promise<unknown>): Given {
-  const stdinStream = new ReadableStream<Uint8Array>({
-    async pull(controller) {
-      await before();
-      controller.enqueue(new TextEncoder().encode(`${answer}\n`));
-      controller.close();
-    },
-  }, { highWaterMark: 0 });
-  return { isTerminal: true, stdinStream };
-}
+import { answering, contentsOf, type Files, folderOf, manyFiles, revisionOf } from "./sources.ts";
 
 Deno.test("each file of a folder is a key, and a second run writes nothing", () =>
   withNode(async ({ kv, command }) => {

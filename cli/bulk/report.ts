@@ -1,0 +1,53 @@
+// Reports a change of many keys, and the command lines that undo it.
+
+import type { Invocation } from "../command.ts";
+import { counted } from "../parse/units.ts";
+import type { Measured } from "./footprints.ts";
+import { lineToPaste, type RollbackLine, rollbackLine } from "./rollback_line.ts";
+import type { Undoable, UndoCheck } from "./undo_check.ts";
+
+/** A change that is made. */
+export interface MadeChange {
+  readonly check: UndoCheck;
+  /** The old values, as they were read before it. */
+  readonly measured: Pick<Measured, "fragile" | "isUndoAtomic">;
+  /** The rollbacks that together undo it, in the order of their revisions; at least one. */
+  readonly rollbacks: readonly RollbackLine[];
+  /** Whether the user is told of them. Otherwise they would bring nothing back. */
+  readonly isOffered: boolean;
+  readonly json: object;
+  readonly text: string;
+}
+
+/** Prints the result and the undo, and returns whether the history has kept the change. */
+export async function reportChange(
+  invocation: Invocation,
+  { check, measured, rollbacks, isOffered, json, text }: MadeChange,
+): Promise<Undoable> {
+  const { flags, output } = invocation;
+  const outcome = await check.conclude({ to: rollbacks[0]!.to, until: rollbacks.at(-1)!.until });
+  if (outcome.undoable === false) {
+    await output.result({ json: { ...json, ...outcome }, text });
+    return outcome;
+  }
+  const isAtomic = measured.isUndoAtomic && rollbacks.length === 1;
+  const undo = rollbacks.map((rollback) => rollbackLine(rollback, flags)).join(" && ");
+  const fields = isOffered
+    ? { undo, undoAtomic: isAtomic, undoMsMax: check.historyMsMax }
+    : { undoable: null };
+  await output.result({ json: { ...json, ...outcome, ...fields }, text });
+  for (const rollback of isOffered ? rollbacks : []) {
+    await check.offer(outcome, { line: lineToPaste(rollback, invocation), isAtomic });
+  }
+  if (measured.fragile > 0) {
+    await output.note(
+      `a rollback may skip ${counted(measured.fragile, "key")} that had a TTL or a lease, or ` +
+        "that only etcd's API or Deno KV can write",
+    );
+  }
+  return outcome;
+}
+
+/** The warning before a plan that takes several transactions. */
+export const NOT_ATOMIC: string =
+  "this is too much for one transaction, so it is not atomic: programs see it arrive in parts";

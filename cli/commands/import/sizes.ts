@@ -1,0 +1,31 @@
+// Measures an import before it writes.
+
+import type { Client } from "@raftkv/client";
+import { type Measured, measureWrites, sizeOfValue } from "../../bulk/footprints.ts";
+import type { Pair } from "../../sources/pair.ts";
+import { PairBatch } from "./batch.ts";
+
+/** The keys of an import, and the sizes of their values. */
+export class ImportSizes {
+  readonly #sizes = new Map<string, number>();
+  #batch: PairBatch | null = null;
+  #batches = 0;
+
+  /** Returns the keys, in the order of the input. */
+  keys(): Iterable<string> {
+    return this.#sizes.keys();
+  }
+
+  add(pair: Pair): void {
+    this.#sizes.set(pair.key, sizeOfValue(pair.value));
+    const item = { pair, place: 0, before: 0 };
+    if (this.#batch?.maybeAdd(item) === true) return;
+    this.#batch = new PairBatch(item);
+    this.#batches++;
+  }
+
+  /** Reads the values that the pairs would replace. */
+  measure(client: Client): Promise<Measured & { readonly existing: readonly string[] }> {
+    return measureWrites(client, { sizes: this.#sizes, revisions: this.#batches });
+  }
+}

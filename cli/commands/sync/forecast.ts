@@ -1,0 +1,51 @@
+// Predicts what would stop the writes of a sync halfway, and chooses their order.
+
+import type { Client, RollbackChange } from "@raftkv/client";
+import { type Measured, measureRollback } from "../../bulk/footprints.ts";
+import { NOT_ATOMIC } from "../../bulk/report.ts";
+import type { UndoCheck } from "../../bulk/undo_check.ts";
+import { printableKey } from "../../terminal/printable.ts";
+import { partsOf, type SyncPlan } from "./plan.ts";
+import { emptyFolderWarning } from "./warnings.ts";
+
+/** The prospects of a plan. */
+export interface Forecast {
+  /** The reason why the sync must not begin; null if it may. */
+  readonly refusal: { readonly reason: string; readonly code: string } | null;
+  readonly warnings: readonly string[];
+  readonly measured: Measured;
+  /** The changes of a plan that is not atomic. Each phase begins once the one before has succeeded. */
+  readonly phases: readonly (readonly RollbackChange[])[];
+}
+
+const DELETES_FIRST = "the quota has no room for the new keys beside the old ones, so the " +
+  "deletions come first: programs see neither for a moment";
+
+/** Measures a plan that has changes. */
+export async function forecastOf(
+  plan: SyncPlan,
+  { client, check }: { readonly client: Client; readonly check: UndoCheck },
+): Promise<Forecast> {
+  const measured = await measureRollback(client, plan.changes);
+  const { footprint } = measured;
+  if (footprint !== null && plan.isAtomic) footprint.revisions = 1;
+  const { puts, deletions } = partsOf(plan);
+  const hasPhases = !plan.isAtomic && puts.length > 0 && deletions.length > 0;
+  const deletesFirst = hasPhases &&
+    check.fillsStore((await measureRollback(client, puts)).footprint);
+  const forbidden = check.forbiddenAmong(plan.changes.map(({ key }) => key));
+  const refusal = forbidden !== null
+    ? { reason: `the token may not write ${printableKey(forbidden)}`, code: "permission_denied" }
+    : check.exceedsQuota(footprint)
+    ? { reason: "this would grow the store beyond its quota", code: "storage_full" }
+    : null;
+  const warnings = [
+    emptyFolderWarning(plan.source.emptyFolders, deletions),
+    plan.isAtomic ? null : NOT_ATOMIC,
+    deletesFirst ? DELETES_FIRST : null,
+    check.quotaWarning(footprint),
+    await check.forecast(footprint),
+  ].filter((warning) => warning !== null);
+  const phases = deletesFirst ? [deletions, puts] : [puts, deletions];
+  return { refusal, warnings, measured, phases: phases.filter(({ length }) => length > 0) };
+}

@@ -1,0 +1,74 @@
+// Shows the plan of a sync, to a person or to a program.
+
+import { type Client, type RawValue, type RollbackChange, SKIP_REASONS } from "@raftkv/client";
+import type { Invocation } from "../../command.ts";
+import type { Sink } from "../../context.ts";
+import { changedLinesOf } from "../../terminal/changed_lines.ts";
+import { differenceLines } from "../../terminal/difference.ts";
+import { printableKey } from "../../terminal/printable.ts";
+import type { Skipped, SyncPlan } from "./plan.ts";
+
+const SIGNS = { create: ["+"], update: ["-", "+"], delete: ["-"] } as const;
+const REASONS = { ...SKIP_REASONS, left_out: "its file is hidden or excluded" };
+
+/** A change, with its values if they are to be shown. */
+interface Shown extends Pick<RollbackChange, "key" | "kind"> {
+  readonly before: RawValue | undefined;
+  readonly after: RawValue | undefined;
+}
+
+/** Prints the plan for a person, and returns it for a program. */
+export async function showPlan(
+  { output, context, flags }: Invocation<"show-values">,
+  { client, plan }: { readonly client: Client; readonly plan: SyncPlan },
+): Promise<object> {
+  const { source: { prefix }, changes, skipped, extra, isAtomic, revision } = plan;
+  const old = flags.has("show-values") ? await oldValuesOf(client, plan) : null;
+  const shown = changes.map(({ key, kind, past }): Shown => (
+    { key, kind, before: old?.get(key), after: old === null ? undefined : past?.raw }
+  ));
+  if (output.isJson) {
+    const listed = shown.map(({ key, kind, before, after }) => (
+      { key, kind, before: before && jsonOf(before), after: after && jsonOf(after) }
+    ));
+    return { changes: listed, skipped, extra: extra.length, atomic: isAtomic, revision };
+  }
+  const count = (kind: RollbackChange["kind"]) => changes.filter((one) => one.kind === kind).length;
+  await output.write([
+    ...shown.flatMap((change) => linesOf(change, context.stdout)),
+    ...skipped.map(describeSkipped),
+    `${prefix === "" ? "all keys" : printableKey(prefix)}: ${count("create")} to create, ` +
+    `${count("update")} to update, ${count("delete")} to delete, ${skipped.length} to skip`,
+  ].join("\n"));
+  return {};
+}
+
+/** Returns the line of a key that the sync leaves alone. */
+export function describeSkipped({ key, reason }: Skipped): string {
+  return `skip ${printableKey(key)}: ${REASONS[reason]}`;
+}
+
+function linesOf({ key, kind, before, after }: Shown, sink: Sink): readonly string[] {
+  const signs = SIGNS[kind].map((sign) => `${sign} ${printableKey(key)}`);
+  if (before === undefined && after === undefined) return signs;
+  const changed = before && after ? changedLinesOf(before, after) : null;
+  if (changed !== null) return [...signs, ...changed];
+  return differenceLines([before && { key, raw: before }, after && { key, raw: after }], sink);
+}
+
+/** Returns a value in the form of an entry that was read, which is printed with all its digits. */
+function jsonOf(raw: RawValue): object {
+  return Object.defineProperty({ value: null, encoding: raw.encoding }, "raw", { value: raw });
+}
+
+/** Reads the values that a plan replaces or deletes. */
+async function oldValuesOf(client: Client, plan: SyncPlan): Promise<Map<string, RawValue>> {
+  const { source: { prefix }, revision, changes } = plan;
+  const keys = new Set(changes.filter(({ kind }) => kind !== "create").map(({ key }) => key));
+  const values = new Map<string, RawValue>();
+  if (keys.size === 0) return values;
+  for await (const { key, raw } of client.list({ prefix, revision, pageSize: 1_000 })) {
+    if (keys.has(key)) values.set(key, raw);
+  }
+  return values;
+}

@@ -1,0 +1,103 @@
+// The signs that a source or a prefix is not what the user takes it for. None of them stops a sync.
+
+import type { PastEntry, RawValue, RollbackChange } from "@raftkv/client";
+import { isHiddenFromPrograms } from "@raftkv/core/deno-kv";
+import { counted } from "../../parse/units.ts";
+import { withItsFolders } from "../../sources/folder.ts";
+import { type Format, isYamlName } from "../../sources/pair.ts";
+import { printable, shortened } from "../../terminal/printable.ts";
+import type { SyncPlan } from "./plan.ts";
+
+const NAMES_SHOWN = 10;
+/** A message cuts a name of this length. */
+const NAME_COLUMNS = 200;
+
+/** The file names that confirm a detected format. */
+const NAMES_OF_FORMATS: Partial<Record<Format, RegExp>> = {
+  json: /\.json$/i,
+  raftkv: /\.(?:jsonl|ndjson)$/i,
+  csv: /\.[ct]sv$/i,
+  env: /\.env(?:\.|$)/i,
+  properties: /\.properties$/i,
+};
+
+/** Returns the first names of a list in one line. */
+export function namesOf(names: readonly string[]): string {
+  const shown = names.slice(0, NAMES_SHOWN).map((name) => shortened(printable(name), NAME_COLUMNS));
+  return [...shown, ...names.length > NAMES_SHOWN ? ["…"] : []].join(", ");
+}
+
+/** Whether a prefix ends in a separator, so that `shop` does not also cover `shop-old/`. */
+export function endsInSeparator(prefix: string): boolean {
+  return /[/:.]$/.test(prefix);
+}
+
+/** Returns the warning about a detected format, unless the name of the file confirms it. */
+export function guessWarning(path: string, format: Format): string | undefined {
+  if (NAMES_OF_FORMATS[format]?.test(path) === true) return undefined;
+  return `the format is guessed to be ${format}: name it with --format, or sync a folder to ` +
+    "store whole files";
+}
+
+/** Returns the warnings about the keys of a source, and about the names that it leaves out. */
+export function sourceWarnings(
+  { prefix, entries, leftOut }: {
+    readonly prefix: string;
+    readonly entries: readonly PastEntry[];
+    readonly leftOut: readonly string[];
+  },
+): string[] {
+  const keys = entries.map(({ key }) => key);
+  const hasFolder = endsInSeparator(prefix);
+  const doubled = hasFolder ? keys.filter((key) => key.startsWith(prefix + prefix)) : [];
+  const unseen = keys.filter(isHiddenFromPrograms);
+  return [
+    leftOut.length > 0 &&
+    `left out ${counted(leftOut.length, "hidden or excluded name")}: ${namesOf(leftOut)}`,
+    !hasFolder &&
+    "PREFIX does not end in /, : or a full stop, so these keys have no folder of their own",
+    doubled.length > 0 &&
+    `${counted(doubled.length, "key")} would have the prefix twice, as from an export of it: ` +
+      namesOf(doubled),
+    unseen.length > 0 &&
+    `programs of Deno KV cannot see ${counted(unseen.length, "key")}: ${namesOf(unseen)}`,
+  ].filter((warning) => warning !== false);
+}
+
+/** Returns a warning for each of the first YAML files that are invalid. A template may be one. */
+export async function yamlWarnings(files: ReadonlyMap<string, RawValue>): Promise<string[]> {
+  const texts = [...files].filter(([name, { encoding }]) => isYamlName(name) && !encoding);
+  if (texts.length === 0) return [];
+  const { syntaxFaultOf } = await import("../../sources/yaml_syntax.ts");
+  const warnings = texts.flatMap(([name, { json }]) => {
+    const fault = syntaxFaultOf(JSON.parse(json));
+    return fault === null ? [] : `${namesOf([name])}, line ${fault.line}: ${fault.reason}`;
+  });
+  const more = warnings.length - NAMES_SHOWN;
+  if (more <= 0) return warnings;
+  return [...warnings.slice(0, NAMES_SHOWN), `invalid YAML in ${counted(more, "more file")}`];
+}
+
+/** Returns the warning about empty folders whose keys would be deleted; null if there are none. */
+export function emptyFolderWarning(
+  folders: readonly string[],
+  deletions: readonly RollbackChange[],
+): string | null {
+  const affected = new Set(deletions.flatMap(({ key }) => withItsFolders(key)));
+  const emptied = folders.filter((folder) => affected.has(folder));
+  if (emptied.length === 0) return null;
+  return "this deletes the keys of an empty folder, which may be a submodule that was not " +
+    `checked out: ${namesOf(emptied)}`;
+}
+
+/** Returns the warnings about the keys that the source lacks, and that stay without `--delete`. */
+export function extraWarnings({ source, extra, foreign }: SyncPlan): string[] {
+  // Without a separator, --delete is refused, and the other keys may be anybody's.
+  if (!endsInSeparator(source.prefix)) return [];
+  const lacks = (keys: readonly string[], fate: string) =>
+    keys.length === 0
+      ? []
+      : `the source lacks ${counted(keys.length, "key")}, which --delete would ${fate}: ` +
+        namesOf(keys);
+  return [lacks(extra, "delete"), lacks(foreign, "skip")].flat();
+}

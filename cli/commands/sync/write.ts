@@ -1,0 +1,198 @@
+// Carries out the plan of a sync. It returns only if the prefix was equal to the source at one revision,
+// apart from the keys that the sync leaves alone. Either the comparisons of a transaction prove that, or
+// a new plan after the last write.
+
+import {
+  type Client,
+  type Compare,
+  KvError,
+  put,
+  remove,
+  type RollbackChange,
+  when,
+  whenCount,
+  whenEvery,
+} from "@raftkv/client";
+import { Batch } from "@raftkv/client/bulk/internal";
+import { LIMITS } from "@raftkv/core";
+import { runInterruptible } from "../../bulk/interruptible.ts";
+import type { Invocation } from "../../command.ts";
+import { EXIT } from "../../exit_code.ts";
+import { clauseOf, CommandFailure } from "../../failures.ts";
+import { counted } from "../../parse/units.ts";
+import { printableKey } from "../../terminal/printable.ts";
+import type { Forecast } from "./forecast.ts";
+import { planSync, type SyncPlan, TRANSACTION } from "./plan.ts";
+
+/** A sync that has succeeded. */
+export interface Synced {
+  /** The number of keys that it wrote or deleted. */
+  readonly written: number;
+  /** The last revision before its writes. */
+  readonly to: number;
+  /** The revision of its last write. */
+  readonly until: number;
+  /** Whether somebody else wrote some of its changes meanwhile, so that an undo would take back theirs. */
+  readonly hasCoauthor: boolean;
+  /** The plan that names the keys that it left alone in the end. */
+  readonly last: SyncPlan;
+}
+
+/** The writes of one sync. */
+export class SyncWriter {
+  readonly #invocation: Invocation;
+  readonly #client: Client;
+  /** The plan that the user has seen. */
+  readonly #plan: SyncPlan;
+  #written = 0;
+
+  constructor(invocation: Invocation, { client, plan }: { client: Client; plan: SyncPlan }) {
+    this.#invocation = invocation;
+    this.#client = client;
+    this.#plan = plan;
+  }
+
+  /**
+   * Writes the plan. It never overwrites a key that has changed since the plan.
+   *
+   * @throws {CommandFailure} if it stops early, or another writer keeps the prefix from being equal
+   */
+  write(phases: Forecast["phases"]): Promise<Synced> {
+    return this.#plan.isAtomic ? this.#writeAtOnce() : this.#writeInParts(phases);
+  }
+
+  async #writeAtOnce(): Promise<Synced> {
+    const guarded = await this.#commitIfPrefixIsUnchanged();
+    if (guarded !== null) return this.#synced(guarded, this.#plan);
+    // The prefix is too large to compare, or has changed, perhaps only in keys that are left alone.
+    const plan = await this.#planAgain(this.#plan.changes);
+    if (plan.changes.length === 0) return this.#synced(plan.revision, plan);
+    const revision = await this.#commit(plan.changes, await this.#comparesOfKeys(plan));
+    if (revision === null) throw this.#conflict(null);
+    return this.#synced(revision, await this.#planAgain([]));
+  }
+
+  async #writeInParts(phases: Forecast["phases"]): Promise<Synced> {
+    const { source: { prefix }, changes: { length: total } } = this.#plan;
+    // The undo must not reach back to what others wrote while a person read the plan.
+    const { revision: to } = await this.#client.listKeys({ prefix, limit: 1 });
+    let until = to;
+    let last = this.#plan;
+    for (const [at, changes] of phases.entries()) {
+      const done = phases.slice(0, at).flat().length;
+      const pending = phases.slice(at + 1).flat();
+      const part = { revision: until, until, changes, skipped: [] };
+      const undo = this.#written === done ? `, or roll back to revision ${to}` : "";
+      const { restored, revision } = await runInterruptible(this.#invocation, {
+        name: "sync",
+        total,
+        advice: `run it again${undo}`,
+        work: async ({ signal, onProgress }) => {
+          const options = { signal, onProgress: (keys: number) => onProgress(done + keys) };
+          const result = await this.#client.applyRollback(part, options);
+          if (pending.length > 0) signal?.throwIfAborted();
+          return result;
+        },
+      });
+      this.#written += restored;
+      until = revision;
+      if (pending.length === 0 || restored < changes.length) last = await this.#planAgain(pending);
+    }
+    return { written: this.#written, to, until, hasCoauthor: this.#written < total, last };
+  }
+
+  #synced(revision: number, last: SyncPlan): Synced {
+    const written = this.#written;
+    return { written, to: revision - 1, until: revision, hasCoauthor: written === 0, last };
+  }
+
+  /** Returns the revision of the write; null if the prefix has changed, or is too large to compare. */
+  async #commitIfPrefixIsUnchanged(): Promise<number | null> {
+    const { source: { prefix }, revision, changes } = this.#plan;
+    try {
+      const count = await this.#client.count({ prefix, revision });
+      // Each of the two comparisons reads all keys. The first finds a put, and the second a deletion.
+      if (2 * count > LIMITS.commitRangeKeysMax) return null;
+      return await this.#commit(changes, [
+        whenEvery({ prefix }).modRevision("<", revision + 1),
+        whenCount({ prefix }).is("=", count),
+      ]);
+    } catch (error) {
+      if (error instanceof KvError && BEYOND_COMPARISON.includes(error.code)) return null;
+      throw error;
+    }
+  }
+
+  /** Returns a comparison for each changed key, and for as many unchanged files as the transaction takes. */
+  async #comparesOfKeys({ source, changes, skipped, revision }: SyncPlan): Promise<Compare[]> {
+    const transaction = new Batch(TRANSACTION);
+    for (const change of changes) transaction.maybeAdd(change);
+    const differing = new Set([...changes, ...skipped].map(({ key }) => key));
+    const unchanged = source.entries.filter(({ key }) =>
+      !differing.has(key) && transaction.maybeAdd({ key, past: null })
+    );
+    const entries = await Promise.all(
+      unchanged.map(({ key }) => this.#client.get(key, { revision })),
+    );
+    return [
+      ...changes.map(({ key, modRevision }) => when(key).modRevision("=", modRevision)),
+      ...unchanged.map(({ key }, at) => when(key).isUnchanged(entries[at]!)),
+    ];
+  }
+
+  /** Returns the revision of the write; null if a comparison has failed. */
+  async #commit(
+    changes: readonly RollbackChange[],
+    compares: readonly Compare[],
+  ): Promise<number | null> {
+    const { succeeded, revision } = await this.#client.txn()
+      .if(...compares)
+      .then(...changes.map(({ key, past }) => past === null ? remove(key) : put(key, past.raw)))
+      .commit();
+    if (!succeeded) return null;
+    this.#written = changes.length;
+    // Only now: after a failed comparison, the command may still report that it had no effect.
+    return await this.#invocation.output.track(Promise.resolve(revision));
+  }
+
+  /**
+   * Compares the prefix with the source again. Returns a plan with some or all of the pending changes.
+   *
+   * @throws {CommandFailure} if any other change is needed now
+   */
+  async #planAgain(pending: readonly RollbackChange[]): Promise<SyncPlan> {
+    const { stderr } = this.#invocation.context;
+    const plan = await planSync(this.#plan, { client: this.#client, stderr }).catch((error) => {
+      if (this.#written === 0) throw error;
+      const message = `${this.#summary()}, but cannot verify the result: ${clauseOf(error)}; ` +
+        "run it again";
+      throw new CommandFailure(message, { code: "incomplete", exitCode: EXIT.unknown });
+    });
+    // A skipped key stays skipped, even if its lease has ended since.
+    const named = new Set(this.#plan.skipped.map(({ key }) => key));
+    const changes = plan.changes.filter(({ key }) => !named.has(key));
+    const expected = new Map(pending.map(({ key, modRevision }) => [key, modRevision]));
+    const conflict = changes.find(({ key, modRevision }) => expected.get(key) !== modRevision);
+    if (conflict !== undefined) throw this.#conflict(conflict.key);
+    const skipped = [...this.#plan.skipped, ...plan.skipped.filter(({ key }) => !named.has(key))];
+    return { ...plan, changes, skipped };
+  }
+
+  /** Advises no rollback, which would also take back the other's writes. */
+  #conflict(key: string | null): CommandFailure {
+    const cause = `${key === null ? "A key" : printableKey(key)} has changed since the plan`;
+    const advice = "run the command again";
+    return this.#written === 0
+      ? new CommandFailure(`Nothing was changed: ${cause}; ${advice}`, {
+        code: "precondition_failed",
+      })
+      : new CommandFailure(`${this.#summary()}, but ${cause}; ${advice}`, { code: "incomplete" });
+  }
+
+  #summary(): string {
+    return `The sync changed ${this.#written} of ${counted(this.#plan.changes.length, "key")}`;
+  }
+}
+
+/** The refusals that the comparison of a whole prefix can cause. */
+const BEYOND_COMPARISON: readonly string[] = ["range_too_large", "body_too_large", "compacted"];

@@ -1,0 +1,68 @@
+// The plans that a sync refuses, and what it says of its undo.
+
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { withNode } from "../../in_process_node.ts";
+import { folderOf, manyFiles, revisionOf } from "./sources.ts";
+
+const SMALL_STORE = { "quota-bytes": "4MiB" };
+
+Deno.test("--max-delete refuses a plan that deletes more, also in a dry run", () =>
+  withNode(async ({ kv, command }) => {
+    for (const key of ["shop/a", "shop/b"]) await kv.put(key, 1);
+    await kv.put("shop/leased", 1, { ttl: 600 });
+    using folder = folderOf({ c: "" });
+    const before = await revisionOf(kv);
+    const sync = (flags: string) => command(`sync ${folder.path} shop/ --yes ${flags}`);
+    for (const flags of ["1", "0", "1 --dry-run"]) {
+      const { code, stderr } = await sync(`--delete --max-delete ${flags}`);
+      assertMatch(stderr, /deletes 2 keys, and --max-delete allows [01]/);
+      assertEquals(code, 1);
+    }
+    for (const flags of ["--max-delete 2", "--delete --max-delete many"]) {
+      assertEquals((await sync(flags)).code, 2);
+    }
+    assertEquals(await revisionOf(kv), before);
+    assertEquals([(await sync("--delete --max-delete 2")).code, await kv.count()], [0, 2]);
+  }));
+
+Deno.test("a plan that grows the store beyond its quota writes nothing", () =>
+  withNode(async ({ kv, command }) => {
+    using large = folderOf(manyFiles(11, "x".repeat(400_000)));
+    const review = await command(`sync ${large.path} shop/ --dry-run`);
+    assertEquals([review.code, review.stderr.includes("beyond its quota")], [0, true]);
+    const { code, stderr } = await command(`sync ${large.path} shop/ --json`);
+    assertEquals([code, JSON.parse(stderr).error.code, await kv.count()], [1, "storage_full", 0]);
+
+    // In JSON these are twice as large as the quota allows.
+    using escaped = folderOf(manyFiles(9, "\n".repeat(400_000)));
+    assertEquals([(await command(`sync ${escaped.path} shop/`)).code, await kv.count()], [0, 9]);
+  }, SMALL_STORE));
+
+Deno.test("if the quota has no room for old and new keys, the plan says that it deletes first", () =>
+  withNode(async ({ kv, command }) => {
+    const value = "x".repeat(400_000);
+    for (let at = 0; at < 7; at++) await kv.put(`shop/old${at}`, value);
+    using folder = folderOf(manyFiles(7, value));
+    const { code, stderr } = await command(`sync ${folder.path} shop/ --delete --yes`);
+    assertStringIncludes(stderr, "the deletions come first");
+    assertEquals([code, await kv.count({ prefix: "shop/k" }), await kv.count()], [0, 7, 7]);
+  }, SMALL_STORE));
+
+Deno.test("the undo says how long it lasts, and truly whether it is atomic", () =>
+  withNode(async ({ kv, command }) => {
+    for (const [size, isAtomic] of [[90_000, true], [110_000, false]] as const) {
+      for (const key of ["shop/k0", "shop/k1"]) await kv.put(key, "x".repeat(size));
+      using folder = folderOf(manyFiles(2));
+      const { stderr } = await command(`sync ${folder.path} shop/`);
+      const terms = `is ${isAtomic ? "atomic" : "not atomic"}, and works for up to 60 min; to undo`;
+      assertStringIncludes(stderr, terms);
+      const before = await revisionOf(kv);
+      const undone = await command(`${/to undo this: raftkv (.*)/.exec(stderr)![1]} --yes`);
+      assertEquals(await revisionOf(kv) === before + 1, isAtomic);
+      assertEquals(undone.stderr.includes("so it is not atomic"), !isAtomic);
+      const { undoAtomic, undoMsMax } = JSON.parse(
+        (await command("del --prefix shop/ --json")).stdout,
+      );
+      assertEquals([undoAtomic, undoMsMax], [isAtomic, 3_600_000]);
+    }
+  }));

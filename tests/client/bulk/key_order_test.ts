@@ -1,0 +1,19 @@
+import { assertEquals } from "@std/assert";
+import { compareKeys } from "@raftkv/client/bulk/internal";
+import { escapeBytes } from "@raftkv/core/codec";
+import { keyFromBytes } from "@raftkv/core/kv";
+import fc from "fast-check";
+
+Deno.test("keys compare as their bytes do, whether or not those are UTF-8", () => {
+  const encoded = fc.string({ unit: "binary", maxLength: 2 })
+    .map((text) => [...new TextEncoder().encode(text)]);
+  const part = fc.oneof(encoded, fc.array(fc.integer({ min: 0, max: 255 }), { maxLength: 2 }));
+  const bytes = fc.array(part, { maxLength: 3 }).map((parts) => Uint8Array.from(parts.flat()));
+  const shown = (key: Uint8Array) => escapeBytes(keyFromBytes(key));
+  fc.assert(
+    fc.property(bytes, bytes, (a, b) => {
+      assertEquals(compareKeys(shown(a), shown(b)), a.toHex().localeCompare(b.toHex(), "en"));
+    }),
+    { seed: 1, numRuns: 2_000 },
+  );
+});
