@@ -24,6 +24,9 @@ import { callOf, fieldsIn } from "./wire/operation.ts";
 import type { Requester } from "./request/requester.ts";
 import type { Elected, Kv } from "./kv.ts";
 import type { Claim, ClaimOptions } from "./lease/claim.ts";
+import type { RegisterOptions, Registration } from "./lease/registration.ts";
+import type { Storable } from "./txn/value.ts";
+import type { Mirror, MirrorOptions } from "./watch/mirror.ts";
 import type { RequestOptions } from "./request_options.ts";
 
 /** The fields of an operation, with the options of every request. */
@@ -345,6 +348,31 @@ export interface Client extends Kv {
  */
 export interface ConnectedClient extends Client {
   /**
+   * Copies the keys below a prefix into memory, and keeps them current. It waits for the first state,
+   * even through outages.
+   *
+   * @example
+   * ```ts
+   * declare const kv: ConnectedClient;
+   * const config = await kv.mirror("db/");
+   * console.log(config.get("host"));
+   * ```
+   */
+  mirror<T = Json>(prefix: string, options?: MirrorOptions): Promise<Mirror<T>>;
+
+  /**
+   * Keeps a key in the store until the registration or the client is closed. It waits for the first
+   * write, even through outages, and while somebody else has the key.
+   *
+   * @example
+   * ```ts
+   * declare const kv: ConnectedClient;
+   * await kv.register("services/api/a", { url: "http://10.0.0.1:8080" }, { ttl: 10 });
+   * ```
+   */
+  register<T>(key: string, value: Storable<T>, options?: RegisterOptions): Promise<Registration>;
+
+  /**
    * Returns the requests a second, connections and watches of each client of one node.
    *
    * @example
@@ -358,7 +386,7 @@ export interface ConnectedClient extends Client {
 
 /** The methods that {@linkcode plainMethods} creates. */
 export type PlainMethods =
-  & Omit<ConnectedClient, keyof Kv | "tryLock" | "withLock" | "observe">
+  & Omit<ConnectedClient, keyof Kv | "tryLock" | "withLock" | "observe" | "mirror" | "register">
   & ClusterMethods;
 
 /** Creates the methods that need nothing but requests. */

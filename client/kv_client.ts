@@ -15,7 +15,7 @@ import { claim, firstOf, tryClaim, WITHDRAW_MS_MAX } from "./lease/mutex.ts";
 import { electedOf, leadersOf } from "./lease/observe.ts";
 import { Places } from "./lease/places.ts";
 import { Updater } from "./updater.ts";
-import { type Client, type ConnectedClient, type PlainMethods, plainMethods } from "./client.ts";
+import { type ConnectedClient, type PlainMethods, plainMethods } from "./client.ts";
 import { Collection, type CollectionOptions } from "./collection/collection.ts";
 import { Discovery } from "./nodes/discovery.ts";
 import { checkKey, orNull } from "./kv_error.ts";
@@ -57,20 +57,16 @@ import {
   type StoredEntry,
 } from "./txn/txn_operation.ts";
 import { type Storable, type Value, valueFields } from "./txn/value.ts";
-import {
-  follow,
-  type ListedState,
-  watch,
-  watchedRange,
-  type WatcherContext,
-} from "./watch/watcher.ts";
+import { follow, type ListedState, watch, watchedRange } from "./watch/watcher.ts";
 import type { WatchEvent, WatchOptions } from "./watch/watch_event.ts";
+import { Mirror, type MirrorContext, type MirrorOptions } from "./watch/mirror.ts";
+import { type RegisterOptions, Registration } from "./lease/registration.ts";
 import { ownStoreWatch } from "./watch/own_store_watch.ts";
 import { type Auth, authCalls } from "./auth.ts";
 import { transportOf } from "./connection/transport.ts";
 
 /** Implements {@linkcode Client} over HTTP and WebSockets. */
-class KvClient implements Omit<Client, keyof PlainMethods> {
+class KvClient implements Omit<ConnectedClient, keyof PlainMethods> {
   readonly auth: Auth;
   readonly #closing = new AbortController();
   readonly #endpoints: EndpointPicker;
@@ -79,7 +75,7 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
   readonly #leases: Leases;
   readonly #claims: ClaimStore;
   readonly #updater: Updater;
-  readonly #watching: WatcherContext;
+  readonly #watching: MirrorContext;
   readonly #connections: Connections;
   readonly #onClose: () => Promise<void>;
   #ended: Promise<void> | undefined;
@@ -119,6 +115,7 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
       random,
       closed,
       list: (watched) => this.#stateOf(watchedRange(watched), requestOf(watched)),
+      report: options.onError ?? ((error) => console.warn(`RaftKV: ${error.message}`)),
     };
     this.#endpoints = endpoints;
     const context = { send, timers, random, endpoints, discovery: this.#discovery, timeoutMs };
@@ -291,12 +288,34 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
     return leadersOf(follow({ ...this.#watching, marksRevisions: true }, queue));
   }
 
+  mirror<T = Json>(prefix: string, options: MirrorOptions = {}): Promise<Mirror<T>> {
+    const convert = (entry: StoredEntry) => entry as StoredEntry<T>;
+    return Mirror.open(this.#watching, { ...options, prefix, convert });
+  }
+
+  async register<T>(
+    key: string,
+    value: Storable<T>,
+    options: RegisterOptions = {},
+  ): Promise<Registration> {
+    checkKey(key);
+    // A wrong value is refused at once, and not after an outage.
+    valueFields(value);
+    const { places } = this.#claims;
+    const context = { ...this.#watching, kv: this, leases: this.#leases, places };
+    return await Registration.open(context, { ...options, key, value: value as Value });
+  }
+
   collection<Input, Output>(
     prefix: string,
     schema: StandardSchema<Input, Output>,
     options: CollectionOptions = {},
   ): Collection<Input, Output> {
-    return new Collection(this, prefix, { schema, onInvalid: options.onInvalid });
+    return new Collection(this, prefix, {
+      schema,
+      onInvalid: options.onInvalid,
+      watching: this.#watching,
+    });
   }
 
   async compact(

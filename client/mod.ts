@@ -44,6 +44,8 @@ export type { Compacted, Deleted, Elected, Found, Kv, LeaseTime, ListPage } from
 export { type Kept, parseRaw, rawJson, RawValue } from "./wire/raw_json.ts";
 export { connect } from "./kv_client.ts";
 export { KvError, type KvErrorCode, type KvErrorDetail } from "./kv_error.ts";
+export type { RegisterOptions, Registration } from "./lease/registration.ts";
+export type { Mirror, MirrorOptions, MirrorState } from "./watch/mirror.ts";
 export type { Lease } from "./lease/lease.ts";
 export type {
   ConnectOptions,

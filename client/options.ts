@@ -55,6 +55,12 @@ export interface ConnectOptions {
    * given, the client uses the runtime's. It falls back to HTTP if no socket can be opened.
    */
   readonly webSocket?: OpenSocket | false;
+  /**
+   * Called with the reason why a call waits or a mirror or a registration tries again, such as a refused
+   * connection. If it is not given, the client prints only what mirrors and registrations cannot get
+   * past by waiting, with `console.warn`.
+   */
+  readonly onError?: (error: Error) => void;
   /** Called once when the client is closed and its last request has ended. */
   readonly onClose?: () => Promise<void>;
   /**

@@ -11,6 +11,7 @@ import {
 } from "../options.ts";
 import { SchemaError, type StandardSchema, validated } from "./standard_schema.ts";
 import type { Entry, StoredEntry } from "../txn/txn_operation.ts";
+import { Mirror, type MirrorContext, type MirrorOptions } from "../watch/mirror.ts";
 import type { WatchEvent, WatchOptions } from "../watch/watch_event.ts";
 
 /** The part of {@linkcode Kv} that a collection uses. */
@@ -36,7 +37,7 @@ export interface EntryStore {
 /** Options of {@linkcode Kv.collection}. */
 export interface CollectionOptions {
   /**
-   * Called with each stored value that does not match the schema. `get`, `list` and `watch` then
+   * Called with each stored value that does not match the schema. `get`, `list`, `watch` and `mirror` then
    * treat its key as missing: a watch yields a `delete` event for a write of such a value. If it is
    * not given, they throw the error. Writes and `update` always throw it.
    */
@@ -66,17 +67,22 @@ export class Collection<Input, Output> {
   readonly #prefix: string;
   readonly #schema: StandardSchema<Input, Output>;
   readonly #onInvalid: CollectionOptions["onInvalid"];
+  readonly #watching: MirrorContext;
 
   /** Creates the collection. Its methods take and return keys without the prefix. */
   constructor(
     kv: EntryStore,
     prefix: string,
-    { schema, onInvalid }: CollectionOptions & { readonly schema: StandardSchema<Input, Output> },
+    { schema, onInvalid, watching }: CollectionOptions & {
+      readonly schema: StandardSchema<Input, Output>;
+      readonly watching: MirrorContext;
+    },
   ) {
     this.#kv = kv;
     this.#prefix = prefix;
     this.#schema = schema;
     this.#onInvalid = onInvalid;
+    this.#watching = watching;
   }
 
   /**
@@ -189,6 +195,21 @@ export class Collection<Input, Output> {
     // The node cannot tell which puts become deletions here.
     const asked = only === "delete" && this.#onInvalid !== undefined ? unfiltered : options;
     return this.#typedEvents(this.#kv.watch({ ...asked, ...position, prefix: this.#prefix }), only);
+  }
+
+  /**
+   * Copies the entries into memory, and keeps them current. Without `onInvalid`, the mirror keeps its last
+   * valid state for as long as a value does not match the schema.
+   *
+   * @example
+   * ```ts
+   * declare const ports: Collection<number, number>;
+   * const port = (await ports.mirror()).get("api") ?? 80;
+   * ```
+   */
+  mirror(options: MirrorOptions = {}): Promise<Mirror<Output>> {
+    const convert = (entry: Entry) => this.#valid(entry);
+    return Mirror.open(this.#watching, { ...options, prefix: this.#prefix, convert });
   }
 
   async *#typedEvents(

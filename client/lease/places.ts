@@ -1,4 +1,5 @@
-// The places of a client in the queues of locks and elections, which it gives up when it closes.
+// The places of a client in the queues of locks and elections, and its registrations, which count as
+// places that wait. It gives them up when it closes.
 
 import type { Timers } from "../time/timers.ts";
 

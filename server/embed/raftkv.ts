@@ -1,7 +1,7 @@
 // Opens nodes in this process.
 
 import { type NodeEvent, type RunningNode, startNode, type StartOptions } from "@raftkv/server";
-import { type Client, connect, type ConnectOptions, type Kv } from "@raftkv/client";
+import { connect, type ConnectedClient, type ConnectOptions, type Kv } from "@raftkv/client";
 import { checkDatabaseName } from "@raftkv/client/kv-connect";
 import { type DenoKv, openKv } from "@raftkv/denokv";
 import type { DefinedStateMachine } from "./define_state_machine.ts";
@@ -87,8 +87,8 @@ export interface Opener<Store = EmbeddedKv> {
  * await kv.put("name", "RaftKV");
  * ```
  */
-export const RaftKV: Opener<EmbeddedKv & Client> = {
-  async open(options: OpenOptions = {}): Promise<EmbeddedKv & Client> {
+export const RaftKV: Opener<EmbeddedKv & ConnectedClient> = {
+  async open(options: OpenOptions = {}): Promise<EmbeddedKv & ConnectedClient> {
     return await withNode(readOptions(options), connect, { ...options, isShared: false });
   },
 

@@ -2,15 +2,19 @@
 
 /** The declarations by the name that the manual gives their object. */
 const OBJECTS: Readonly<Record<string, readonly (readonly [file: string, type: string])[]>> = {
-  "kv": [["kv.ts", "Kv"], ["client.ts", "Client"], ["client.ts", "ConnectedClient"], [
-    "cluster.ts",
-    "ClusterMethods",
-  ]],
+  "kv": [
+    ["kv.ts", "Kv"],
+    ["client.ts", "ConnectedClient"],
+    ["client.ts", "Client"],
+    ["cluster.ts", "ClusterMethods"],
+  ],
   "kv.auth": [["auth.ts", "Auth"]],
   "txn": [["txn/txn.ts", "Txn"]],
   "collection": [["collection/collection.ts", "Collection"]],
   "lease": [["lease/lease.ts", "Lease"]],
   "lock": [["lease/claim.ts", "Claim"]],
+  "mirror": [["watch/mirror.ts", "Mirror"]],
+  "registration": [["lease/registration.ts", "Registration"]],
 };
 
 /** Returns a list for each object, with a line for each method. */

@@ -1,0 +1,250 @@
+// A copy of a prefix in memory, which a watch keeps current.
+
+import type { Json } from "@raftkv/core/api";
+import { compareKeys } from "../bulk/key_order.ts";
+import { SchemaError } from "../collection/standard_schema.ts";
+import { backoffMs } from "../time/backoff.ts";
+import { RequestScope } from "../time/request_scope.ts";
+import type { StoredEntry } from "../txn/txn_operation.ts";
+import type { WatchEvent } from "./watch_event.ts";
+import { follow, type WatcherContext } from "./watcher.ts";
+
+/** Options of a mirror. */
+export interface MirrorOptions {
+  /** Ends the wait for the first state, which then rejects with the signal's reason. It later closes the mirror. */
+  readonly signal?: AbortSignal;
+}
+
+/** The values of a prefix at one revision, by their names without it, in the order of the names. It never changes. */
+export interface MirrorState<T = Json> extends ReadonlyMap<string, T> {
+  /** The revision. */
+  readonly revision: number;
+  /** Returns the entry of a name, with its exact value and its revisions; undefined if there is none. */
+  entry(name: string): StoredEntry<T> | undefined;
+}
+
+/** The keys that a mirror copies. */
+export interface MirrorSource<T> extends MirrorOptions {
+  readonly prefix: string;
+  /**
+   * Returns an entry with its type; null to treat its key as missing.
+   *
+   * @throws {SchemaError} if the mirror must not show a state with this entry
+   */
+  readonly convert: (entry: StoredEntry) => StoredEntry<T> | Promise<StoredEntry<T> | null>;
+}
+
+/** The parts of a client that a mirror uses. */
+export interface MirrorContext extends WatcherContext {
+  /** Tells the program of a failure that the mirror outlasts. */
+  readonly report: (error: Error) => void;
+}
+
+/**
+ * The keys below a prefix, in memory. The mirror changes by whole revisions, so it never shows half of a
+ * transaction. It keeps its state through an outage, and follows compactions and restores.
+ *
+ * ```ts
+ * import { connect } from "@raftkv/client";
+ *
+ * await using kv = connect({ endpoints: ["http://localhost:8001"] });
+ * await using config = await kv.mirror("shop/");
+ * console.log(config.get("pageSize") ?? 20);
+ * ```
+ *
+ * It lags behind the store, even behind the writes of its own client. Use `get` of the client for a value
+ * that must be current.
+ */
+export class Mirror<T = Json> implements AsyncDisposable {
+  readonly #context: MirrorContext;
+  readonly #source: MirrorSource<T>;
+  readonly #closing = new AbortController();
+  readonly #scope: RequestScope;
+  readonly #following: Promise<void>;
+  #entries = new Map<string, StoredEntry<T>>();
+  /** The revision of the last change; null until the mirror is loaded. */
+  #revision: number | null = null;
+  /** The copy of the entries that readers get; null until one asks for it. */
+  #state: MirrorState<T> | null = null;
+  #confirmedMs = 0;
+  /** The changes that readers do not see yet; null for a deletion. */
+  readonly #pending = new Map<string, StoredEntry<T> | null>();
+  /** Whether those replace all entries. */
+  #isReset = false;
+  /** The values of the store that hold the pending changes back. */
+  readonly #invalid = new Map<string, SchemaError>();
+  /** Resolves at the next change, invalid value or end. */
+  #changed = Promise.withResolvers<void>();
+
+  /** Resolves once the mirror is loaded. */
+  static async open<T>(context: MirrorContext, source: MirrorSource<T>): Promise<Mirror<T>> {
+    const mirror = new Mirror(context, source);
+    await Promise.race([mirror.#changed.promise, mirror.#following]);
+    if (mirror.#revision !== null) return mirror;
+    await mirror.#following;
+    throw mirror.#scope.signal.reason;
+  }
+
+  private constructor(context: MirrorContext, source: MirrorSource<T>) {
+    this.#context = context;
+    this.#source = source;
+    const signals = [context.closed, source.signal, this.#closing.signal];
+    this.#scope = new RequestScope(context.timers, Infinity, signals);
+    this.#following = this.#follow();
+  }
+
+  /**
+   * Returns the value of a name, without a request; undefined if there is none.
+   *
+   * @example
+   * ```ts
+   * declare const config: Mirror;
+   * const pageSize = config.get("pageSize") ?? 20;
+   * ```
+   */
+  get(name: string): T | undefined {
+    return this.#entries.get(name)?.value;
+  }
+
+  /** The present state. The first read after a change copies all entries. */
+  get state(): MirrorState<T> {
+    return this.#state ??= this.#copy();
+  }
+
+  /**
+   * The milliseconds since a node last confirmed the state. That happens every five seconds, so a much
+   * higher age means an outage, a refused token or an invalid value.
+   */
+  get ageMs(): number {
+    return this.#context.timers.nowMs() - this.#confirmedMs;
+  }
+
+  /**
+   * Yields the present state, and then each new one, until the mirror is closed. A slow reader skips to
+   * the newest state.
+   *
+   * @throws {SchemaError} while a value of a collection without `onInvalid` does not match its schema
+   *
+   * @example
+   * ```ts
+   * declare const config: Mirror;
+   * for await (const state of config.states()) console.log(Object.fromEntries(state));
+   * ```
+   */
+  async *states(): AsyncGenerator<MirrorState<T>, void, undefined> {
+    for (let last; !this.#scope.signal.aborted;) {
+      this.#throwIfInvalid();
+      if (last === this.state) await this.#changed.promise;
+      else yield last = this.state;
+    }
+  }
+
+  /**
+   * Ends the watch. The mirror keeps its last state. Closing the client does the same.
+   *
+   * @example
+   * ```ts
+   * declare const config: Mirror;
+   * await config.close();
+   * ```
+   */
+  close(): Promise<void> {
+    this.#closing.abort();
+    return this.#following;
+  }
+
+  /** Closes the mirror, for `await using`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Watches until the end. Rejects only with a failure before the first state. */
+  async #follow(): Promise<void> {
+    const { random, report } = this.#context;
+    const { signal } = this.#scope;
+    const context = { ...this.#context, marksRevisions: true };
+    const options = { prefix: this.#source.prefix, initial: true, bookmarks: true, signal };
+    try {
+      for (let attempts = 1; !signal.aborted; attempts++) {
+        try {
+          for await (const event of follow(context, options)) {
+            await this.#onEvent(event);
+            if (event.type === "bookmark") attempts = 1;
+          }
+        } catch (error) {
+          if (signal.aborted) return;
+          if (this.#revision === null) throw error;
+          // A refused token may be replaced, and a role may be corrected.
+          report(error as Error);
+          await this.#scope.sleep(backoffMs(attempts, random())).catch(() => {});
+        }
+      }
+    } finally {
+      this.#scope.dispose();
+      this.#wake();
+    }
+  }
+
+  async #onEvent(event: WatchEvent): Promise<void> {
+    if (event.type === "put") return await this.#stage(event.entry.key, event.entry);
+    if (event.type === "delete") return await this.#stage(event.key, null);
+    if (event.type === "reset") {
+      this.#pending.clear();
+      this.#invalid.clear();
+      this.#isReset = true;
+      for (const entry of event.entries) await this.#stage(entry.key, entry);
+    }
+    this.#publish(event.revision);
+  }
+
+  async #stage(key: string, entry: StoredEntry | null): Promise<void> {
+    const { prefix, convert } = this.#source;
+    const name = key.slice(prefix.length);
+    try {
+      this.#pending.set(name, entry && await convert(entry));
+      this.#invalid.delete(name);
+    } catch (error) {
+      if (!(error instanceof SchemaError) || this.#revision === null) throw error;
+      this.#invalid.set(name, error);
+      this.#context.report(error);
+    }
+  }
+
+  /** Shows the pending changes, which complete a revision, unless one of its values is invalid. */
+  #publish(revision: number): void {
+    if (this.#invalid.size > 0) return this.#wake();
+    this.#confirmedMs = this.#context.timers.nowMs();
+    if (!this.#isReset && this.#pending.size === 0) return;
+    if (this.#isReset) this.#entries = new Map();
+    for (const [name, entry] of this.#pending) {
+      if (entry === null) this.#entries.delete(name);
+      else this.#entries.set(name, entry);
+    }
+    this.#pending.clear();
+    this.#isReset = false;
+    this.#revision = revision;
+    this.#state = null;
+    this.#wake();
+  }
+
+  #wake(): void {
+    this.#changed.resolve();
+    this.#changed = Promise.withResolvers();
+  }
+
+  #throwIfInvalid(): void {
+    for (const error of this.#invalid.values()) throw error;
+  }
+
+  #copy(): MirrorState<T> {
+    const sorted = [...this.#entries].sort(([a], [b]) => compareKeys(a, b));
+    // The next sort then only has to place the new names.
+    this.#entries = new Map(sorted);
+    const entries = new Map(sorted);
+    const values = new Map(sorted.map(([name, { value }]) => [name, value]));
+    return Object.defineProperties(values, {
+      revision: { value: this.#revision },
+      entry: { value: (name: string) => entries.get(name) },
+    }) as unknown as MirrorState<T>;
+  }
+}
