@@ -15,7 +15,7 @@ async function linesOf(
   const lines: string[] = [];
   const output = { result: ({ text }: { text: string }) => lines.push(text) };
   const invocation = { output, flags: new Set(), context: { stdout: { keepsTime } } };
-  const log = Object.assign(new NodeLog(invocation as unknown as Invocation), {
+  const log = Object.assign(new NodeLog(invocation as unknown as Invocation<"supervised">), {
     node: "n1",
     level,
   });
