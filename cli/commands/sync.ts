@@ -32,7 +32,7 @@ export const syncCommand: Command = defineCommand({
     "Up to 128 changes of 1.5 MiB together are one transaction. A larger plan is not atomic, and " +
     "deletes last. A source with any error changes nothing.",
     "Exit code 0 means that the prefix was equal to the source at one revision, apart from the " +
-    "keys that it names as skipped or as lacking in the source. If another writer prevents that, " +
+    "keys that it skips, and other keys without --delete. If another writer prevents that, " +
     "it fails.",
     "With --delete, PREFIX must end in /, : or a full stop, and the source must not be empty. " +
     "docs/guides/configuration-from-git.md shows the whole way.",

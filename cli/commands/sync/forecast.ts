@@ -31,7 +31,8 @@ export async function forecastOf(
   if (footprint !== null && plan.isAtomic) footprint.revisions = 1;
   const { puts, deletions } = partsOf(plan);
   const hasPhases = !plan.isAtomic && puts.length > 0 && deletions.length > 0;
-  const deletesFirst = hasPhases &&
+  // If the store stayed full, the puts would fail after the deletions.
+  const deletesFirst = hasPhases && !check.fillsStore(footprint) &&
     check.fillsStore((await measureRollback(client, puts)).footprint);
   const forbidden = check.forbiddenAmong(plan.changes.map(({ key }) => key));
   const refusal = forbidden !== null

@@ -12,6 +12,7 @@ import { forecastOf } from "./forecast.ts";
 import { partsOf, planSync, type SyncGoal, type SyncPlan } from "./plan.ts";
 import { describeSkipped, showPlan } from "./show.ts";
 import { readSource } from "./source.ts";
+import { undoWarning } from "./undo.ts";
 import { endsInSeparator, extraWarnings } from "./warnings.ts";
 import { SyncWriter } from "./write.ts";
 
@@ -56,8 +57,13 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
   // A person may have taken long to answer.
   const check = await UndoCheck.begin(invocation, client);
   const writer = new SyncWriter(invocation, { client, plan });
-  const { written, to, until, hasCoauthor, last } = await writer.write(phases);
-  for (const late of extraWarnings(last)) if (!warnings.includes(late)) await output.note(late);
+  const synced = await writer.write(phases);
+  const { written, to, until, hasCoauthor, last } = synced;
+  for (const late of [...extraWarnings(last), await undoWarning(client, { plan, synced })]) {
+    if (late === null || warnings.includes(late)) continue;
+    warnings.push(late);
+    await output.note(late);
+  }
   const leftAlone = { skipped: last.skipped, extra: last.extra.length };
   await reportChange(invocation, {
     check,

@@ -3,6 +3,7 @@
 // a new plan after the last write.
 
 import {
+  type BulkOptions,
   type Client,
   type Compare,
   KvError,
@@ -13,7 +14,7 @@ import {
   whenCount,
   whenEvery,
 } from "@raftkv/client";
-import { Batch } from "@raftkv/client/bulk/internal";
+import { Batch, batchesOf, ROLLBACK_BATCH } from "@raftkv/client/bulk/internal";
 import { LIMITS } from "@raftkv/core";
 import { runInterruptible } from "../../bulk/interruptible.ts";
 import type { Invocation } from "../../command.ts";
@@ -76,29 +77,49 @@ export class SyncWriter {
     const { source: { prefix }, changes: { length: total } } = this.#plan;
     // The undo must not reach back to what others wrote while a person read the plan.
     const { revision: to } = await this.#client.listKeys({ prefix, limit: 1 });
-    let until = to;
-    let last = this.#plan;
-    for (const [at, changes] of phases.entries()) {
-      const done = phases.slice(0, at).flat().length;
-      const pending = phases.slice(at + 1).flat();
-      const part = { revision: until, until, changes, skipped: [] };
-      const undo = this.#written === done ? `, or roll back to revision ${to}` : "";
-      const { restored, revision } = await runInterruptible(this.#invocation, {
-        name: "sync",
-        total,
-        advice: `run it again${undo}`,
-        work: async ({ signal, onProgress }) => {
-          const options = { signal, onProgress: (keys: number) => onProgress(done + keys) };
-          const result = await this.#client.applyRollback(part, options);
-          if (pending.length > 0) signal?.throwIfAborted();
-          return result;
-        },
-      });
-      this.#written += restored;
-      until = revision;
-      if (pending.length === 0 || restored < changes.length) last = await this.#planAgain(pending);
+    const end = await runInterruptible(this.#invocation, {
+      name: "sync",
+      total,
+      advice: `run it again, or roll back to revision ${to}`,
+      work: (options) => this.#writeRounds(phases.flatMap(roundsOf), options),
+    });
+    if (end instanceof CommandFailure) throw end;
+    const last = await this.#planAgain([]);
+    const written = this.#written;
+    const hasCoauthor = written < total;
+    return { written, to, until: hasCoauthor ? last.revision : end, hasCoauthor, last };
+  }
+
+  /** Returns the revision of the last write, or the conflict that has ended the rounds. */
+  async #writeRounds(
+    rounds: readonly (readonly RollbackChange[])[],
+    { signal, onProgress }: Required<BulkOptions>,
+  ): Promise<number | CommandFailure> {
+    let { revision } = this.#plan;
+    let done = 0;
+    /** The keys that still differ; null until somebody else has written one. */
+    let open: ReadonlySet<string> | null = null;
+    try {
+      for (const [at, round] of rounds.entries()) {
+        const changes = round.filter(({ key }) => open?.has(key) ?? true);
+        const result = await this.#client.applyRollback(
+          { revision, until: revision, changes, skipped: [] },
+          { signal, onProgress: (keys) => onProgress(done + keys) },
+        );
+        this.#written += result.restored;
+        revision = result.revision;
+        onProgress(done += round.length);
+        if (result.skipped.length === 0) continue;
+        const { changes: left } = await this.#planAgain(rounds.slice(at + 1).flat());
+        open = new Set(left.map(({ key }) => key));
+      }
+      return revision;
+    } catch (error) {
+      if (error instanceof CommandFailure) return error;
+      // A rollback would also take back the other's writes.
+      const message = `${clauseOf(error)}; run it again`;
+      throw this.#written < done ? new CommandFailure(message, { code: "incomplete" }) : error;
     }
-    return { written: this.#written, to, until, hasCoauthor: this.#written < total, last };
   }
 
   #synced(revision: number, last: SyncPlan): Synced {
@@ -158,7 +179,7 @@ export class SyncWriter {
   /**
    * Compares the prefix with the source again. Returns a plan with some or all of the pending changes.
    *
-   * @throws {CommandFailure} if any other change is needed now
+   * @throws {CommandFailure} if any other change is needed now, or a planned one must be skipped
    */
   async #planAgain(pending: readonly RollbackChange[]): Promise<SyncPlan> {
     const { stderr } = this.#invocation.context;
@@ -172,10 +193,12 @@ export class SyncWriter {
     const named = new Set(this.#plan.skipped.map(({ key }) => key));
     const changes = plan.changes.filter(({ key }) => !named.has(key));
     const expected = new Map(pending.map(({ key, modRevision }) => [key, modRevision]));
-    const conflict = changes.find(({ key, modRevision }) => expected.get(key) !== modRevision);
+    const late = plan.skipped.filter(({ key }) => !named.has(key));
+    const planned = new Set(this.#plan.changes.map(({ key }) => key));
+    const conflict = changes.find(({ key, modRevision }) => expected.get(key) !== modRevision) ??
+      late.find(({ key }) => planned.has(key));
     if (conflict !== undefined) throw this.#conflict(conflict.key);
-    const skipped = [...this.#plan.skipped, ...plan.skipped.filter(({ key }) => !named.has(key))];
-    return { ...plan, changes, skipped };
+    return { ...plan, changes, skipped: [...this.#plan.skipped, ...late] };
   }
 
   /** Advises no rollback, which would also take back the other's writes. */
@@ -192,6 +215,14 @@ export class SyncWriter {
   #summary(): string {
     return `The sync changed ${this.#written} of ${counted(this.#plan.changes.length, "key")}`;
   }
+}
+
+/** The transactions between two looks for a conflict. One that meets conflicts is halved down to its keys. */
+const ROUND_TRANSACTIONS = 8;
+
+function roundsOf(phase: readonly RollbackChange[]): RollbackChange[][] {
+  const limits = { itemsMax: ROUND_TRANSACTIONS, sizeMax: Infinity, sizeOf: () => 0 };
+  return Array.from(batchesOf(batchesOf(phase, ROLLBACK_BATCH), limits), (round) => round.flat());
 }
 
 /** The refusals that the comparison of a whole prefix can cause. */

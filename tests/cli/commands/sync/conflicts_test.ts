@@ -1,7 +1,10 @@
 // A sync beside other writers, who act while a person reads its plan.
 
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
-import { type Kv, put } from "@raftkv/client";
+import { type Client, type Kv, put, rawJson } from "@raftkv/client";
+import { planSync } from "../../../../cli/commands/sync/plan.ts";
+import { undoWarning } from "../../../../cli/commands/sync/undo.ts";
+import { FakeSink } from "../../fake_surroundings.ts";
 import { withNode } from "../../in_process_node.ts";
 import { answering, contentsOf, folderOf, manyFiles } from "./sources.ts";
 
@@ -79,12 +82,45 @@ Deno.test("a large sync deletes only after every put has succeeded", () =>
   withNode(async ({ kv, command }) => {
     using folder = folderOf(manyFiles(200));
     const line = `sync ${folder.path} shop/ --delete`;
-    const { revision } = await kv.put("shop/a", "old");
-    const failed = await command(line, answering("yes", () => kv.put("shop/k7", "theirs")));
-    assertEquals([failed.code, (await contentsOf(kv))["shop/a"]], [1, '"old"']);
+    await kv.put("shop/a", "old");
+    for (const lifetime of [{}, { ttl: 600 }]) {
+      const person = answering("yes", () => kv.put("shop/k7", "theirs", lifetime));
+      const failed = await command(line, person);
+      assertEquals([failed.code, (await contentsOf(kv))["shop/a"]], [1, '"old"']);
+      await kv.deleteRange({ prefix: "shop/k" });
+    }
 
-    await command(`rollback shop/ --to ${revision} --yes`);
     const last = JSON.parse((await command(`${line} --yes --json`)).stdout).revision;
     const countAt = (revision: number) => kv.count({ prefix: "shop/", revision });
     assertEquals([await countAt(last - 1), await countAt(last)], [201, 200]);
+  }));
+
+Deno.test("a large sync ends soon after a conflict", () =>
+  withNode(async ({ kv, command }) => {
+    const files = { "all.json": JSON.stringify(manyFiles(1_500)) };
+    const person = answering("yes", () => kv.put("shop/k0", "theirs"));
+    const { stderr } = await command("sync all.json shop/", { ...person, files });
+    assertMatch(stderr, /1023 of 1500/);
+  }));
+
+Deno.test("the undo of a large sync warns of what others wrote between its transactions", () =>
+  withNode(async ({ kv }) => {
+    const entries = Object.keys(manyFiles(200)).sort().map((key) => ({ key, raw: rawJson("1") }));
+    const source = { prefix: "", entries, emptyFolders: [], warnings: [], leavesOut: () => false };
+    const context = { client: kv as Client, stderr: new FakeSink() };
+    const plan = await planSync({ source, mayDelete: false }, context);
+    await kv.put("theirs", 1);
+    const { revision: until } = await context.client.applyRollback({
+      ...plan,
+      until: 1,
+      skipped: [],
+    });
+    const last = await planSync(plan, context);
+    const warningSince = (to: number) =>
+      undoWarning(context.client, {
+        plan,
+        synced: { written: 200, to, until, hasCoauthor: false, last },
+      });
+    assertMatch(await warningSince(plan.revision) ?? "", /others wrote meanwhile: theirs$/);
+    assertEquals(await warningSince(plan.revision + 1), null);
   }));

@@ -1,6 +1,7 @@
 // The plans that a sync refuses, and what it says of its undo.
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { outcomeOf } from "../../../support/harness/in_process_cluster.ts";
 import { withNode } from "../../in_process_node.ts";
 import { folderOf, manyFiles, revisionOf } from "./sources.ts";
 
@@ -66,3 +67,13 @@ Deno.test("the undo says how long it lasts, and truly whether it is atomic", () 
       assertEquals([undoAtomic, undoMsMax], [isAtomic, 3_600_000]);
     }
   }));
+
+Deno.test("a store that would stay full loses no keys to a sync that cannot put", () =>
+  withNode(async ({ kv, command }) => {
+    await kv.put("shop/old", "x".repeat(100_000));
+    const value = "x".repeat(1_040_000);
+    for (let at = 0; await outcomeOf(kv.put(`other/${at}`, value)) === "ok";) at++;
+    using folder = folderOf(manyFiles(200));
+    const { code } = await command(`sync ${folder.path} shop/ --delete --yes --timeout 1s`);
+    assertEquals([code > 0, await kv.count({ prefix: "shop/" })], [true, 1]);
+  }, SMALL_STORE));

@@ -1,0 +1,28 @@
+// Finds the writes of others that the undo of a large sync would take back with its own.
+
+import { type Client, KvError } from "@raftkv/client";
+import type { SyncPlan } from "./plan.ts";
+import { namesOf } from "./warnings.ts";
+import type { Synced } from "./write.ts";
+
+/** Returns the warning about such writes; null if there are none, or the undo cannot be planned. */
+export async function undoWarning(
+  client: Client,
+  { plan, synced: { to, until, last, hasCoauthor } }: { plan: SyncPlan; synced: Synced },
+): Promise<string | null> {
+  // Any other write to a key that the sync does not leave alone was a conflict.
+  const leavesAlone = [plan, last].some(({ skipped, extra, foreign }) =>
+    skipped.length + extra.length + foreign.length > 0
+  );
+  if (plan.isAtomic || hasCoauthor || !leavesAlone) return null;
+  const undo = await client.planRollback({ prefix: plan.source.prefix, to, until }).catch(
+    (error) => {
+      if (error instanceof KvError) return null;
+      throw error;
+    },
+  );
+  const own = new Set(plan.changes.map(({ key }) => key));
+  const others = undo?.changes.map(({ key }) => key).filter((key) => !own.has(key)) ?? [];
+  if (others.length === 0) return null;
+  return `the undo would also take back what others wrote meanwhile: ${namesOf(others)}`;
+}
