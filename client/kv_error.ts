@@ -60,9 +60,14 @@ export class KvError extends Error implements KvErrorDetail {
   }
 }
 
+/** Whether a value is an error of any realm. Under Jest, those of the runtime fail `instanceof`. */
+export function isError(value: unknown): value is Error {
+  return typeof (value as Partial<Error> | null | undefined)?.message === "string";
+}
+
 /** Adds to a new error the failure that has led to it, if there is one. */
 export function withCause<T extends Error>(error: T, cause: unknown): T {
-  if (!(cause instanceof Error)) return error;
+  if (!isError(cause)) return error;
   const message = `${error.message} (${cause.message})`;
   // Runtimes print the stack, which has a copy of the message.
   const stack = error.stack?.replace(error.message, () => message);

@@ -2,6 +2,7 @@
 // this reads what each runtime adds. In doubt the request may have been sent. An error tells only of the
 // last copy of a request; `resending.ts` covers earlier ones.
 
+import { isError } from "../kv_error.ts";
 import type { AttemptFailure } from "./attempt.ts";
 
 /** System calls of Node that run before a byte is sent. */
@@ -21,18 +22,18 @@ function wasNotSent(error: unknown): boolean {
   if (cause.message.includes("client error (Connect)")) return true;
   if ("code" in cause && cause.code === "UND_ERR_CONNECT_TIMEOUT") return true;
   if ("syscall" in cause && SYSCALLS_BEFORE_SENDING.includes(cause.syscall)) return true;
-  return cause instanceof AggregateError && cause.errors.length > 0 &&
+  return "errors" in cause && Array.isArray(cause.errors) && cause.errors.length > 0 &&
     cause.errors.every((each) => wasNotSent({ cause: each }));
 }
 
 function describeNetworkError(error: unknown): string {
   const cause = causeOf(error);
-  const text = cause?.message || (error instanceof Error ? error.message : String(error));
+  const text = cause?.message || (isError(error) ? error.message : String(error));
   // Deno's text starts with the address and the phase, which the caller knows.
   return text.replace(/^.*client error \(\w+\): /s, "");
 }
 
 function causeOf(error: unknown): Error | undefined {
   if (typeof error !== "object" || error === null || !("cause" in error)) return undefined;
-  return error.cause instanceof Error ? error.cause : undefined;
+  return isError(error.cause) ? error.cause : undefined;
 }

@@ -148,8 +148,8 @@ export class Socket {
     if (listener !== undefined) this.#listeners.set(id, listener);
     this.#owedMs ??= this.#timers.nowMs();
     this.#outgoing.push(text);
-    // Requests of the same turn of the event loop share a frame.
-    if (this.#outgoing.length === 1) queueMicrotask(() => this.#flush());
+    // Requests of the same turn of the event loop share a frame. Fake timers would hold `queueMicrotask`.
+    if (this.#outgoing.length === 1) void Promise.resolve().then(() => this.#flush());
     return id;
   }
 

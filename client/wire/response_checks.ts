@@ -69,9 +69,9 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null;
 }
 
-/** Whether a response is a stream. */
+/** Whether a response is a stream, of any realm. */
 export function isStream(body: unknown): body is ReadableStream<Uint8Array> {
-  return body instanceof ReadableStream;
+  return isObject(body) && typeof body.getReader === "function";
 }
 
 /** Whether a value is a message of a watch. */

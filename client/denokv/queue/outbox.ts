@@ -45,7 +45,8 @@ export class Outbox {
       this.#waiting.push({ ...change, resolve, reject });
       if (this.#isSending) return;
       this.#isSending = true;
-      queueMicrotask(() => void this.#sendAll());
+      // The fake timers of a test would hold `queueMicrotask`.
+      void Promise.resolve().then(() => this.#sendAll());
     });
   }
 
