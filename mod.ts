@@ -200,6 +200,7 @@ export {
   type TlsOptions,
   type TokenJson,
   type TokenOptions,
+  type TokenSource,
   type Txn,
   type TxnAnswer,
   type TxnOperation,

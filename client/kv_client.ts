@@ -63,6 +63,8 @@ import { Mirror, type MirrorContext, type MirrorOptions } from "./watch/mirror.t
 import { type RegisterOptions, Registration } from "./lease/registration.ts";
 import { ownStoreWatch } from "./watch/own_store_watch.ts";
 import { type Auth, authCalls } from "./auth.ts";
+import { AccessToken, type TokenSource } from "./connection/access_token.ts";
+import { reporterOf } from "./request/reporter.ts";
 import { transportOf } from "./connection/transport.ts";
 
 /** Implements {@linkcode Client} over HTTP and WebSockets. */
@@ -81,16 +83,18 @@ class KvClient implements Omit<ConnectedClient, keyof PlainMethods> {
   #ended: Promise<void> | undefined;
 
   /** Creates a client with all its methods. */
-  static create(options: ConnectOptions): ConnectedClient {
+  static create(options: ConnectOptions<TokenSource>): ConnectedClient {
     const client = new KvClient(options);
     return Object.assign(client, plainMethods(client.#requester));
   }
 
-  private constructor(options: ConnectOptions) {
+  private constructor(options: ConnectOptions<TokenSource>) {
     const random = options.random ?? Math.random;
     const timers = options.timers ?? systemTimers;
     const endpoints = new EndpointPicker(options.endpoints, random);
-    const transport = transportOf(options);
+    const token = new AccessToken(options.token, timers);
+    const { onWait, report } = reporterOf(timers, options.onError);
+    const transport = transportOf({ ...options, token });
     const { mayReach } = transport;
     this.#connections = new Connections(transport, {
       timers,
@@ -102,6 +106,7 @@ class KvClient implements Omit<ConnectedClient, keyof PlainMethods> {
     const closed = this.#closing.signal;
     const timeoutMs = timeoutMsOf(options, TIMEOUT_MS_DEFAULT);
     this.#onClose = async () => {
+      token.close();
       transport.close();
       await options.onClose?.();
     };
@@ -115,10 +120,13 @@ class KvClient implements Omit<ConnectedClient, keyof PlainMethods> {
       random,
       closed,
       list: (watched) => this.#stateOf(watchedRange(watched), requestOf(watched)),
-      report: options.onError ?? ((error) => console.warn(`RaftKV: ${error.message}`)),
+      token,
+      onWait,
+      report,
     };
     this.#endpoints = endpoints;
-    const context = { send, timers, random, endpoints, discovery: this.#discovery, timeoutMs };
+    const discovery = this.#discovery;
+    const context = { send, timers, random, endpoints, discovery, timeoutMs, token, onWait };
     this.#requester = new Requester({ ...context, closed });
     const afterClose = new Requester({ ...context, closed: new AbortController().signal });
     const places = new Places({
@@ -368,7 +376,7 @@ class KvClient implements Omit<ConnectedClient, keyof PlainMethods> {
  * @throws {TypeError} if an endpoint is not an http or https URL, or none is given
  * @throws {RangeError} if `timeoutMs` is `NaN`
  */
-export function connect(options: ConnectOptions): ConnectedClient {
+export function connect(options: ConnectOptions<TokenSource>): ConnectedClient {
   return KvClient.create(options);
 }
 

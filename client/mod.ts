@@ -42,6 +42,7 @@ export {
 } from "./txn/compare.ts";
 export type { Compacted, Deleted, Elected, Found, Kv, LeaseTime, ListPage } from "./kv.ts";
 export { type Kept, parseRaw, rawJson, RawValue } from "./wire/raw_json.ts";
+export type { TokenSource } from "./connection/access_token.ts";
 export { connect } from "./kv_client.ts";
 export { KvError, type KvErrorCode, type KvErrorDetail } from "./kv_error.ts";
 export type { RegisterOptions, Registration } from "./lease/registration.ts";

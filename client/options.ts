@@ -1,6 +1,7 @@
 // The options of a client and its methods.
 
 import type { Json } from "@raftkv/core/api";
+import type { TokenSource } from "./connection/access_token.ts";
 import type { Fetch } from "./connection/http.ts";
 import type { ClaimOptions } from "./lease/claim.ts";
 import type { OperationFields } from "./wire/operation.ts";
@@ -21,15 +22,17 @@ import type { Lifetime } from "./txn/txn_operation.ts";
  *
  * const kv = connect({ endpoints: ["http://localhost:8001", "http://localhost:8002"] });
  * ```
+ *
+ * @typeParam Token The type of `token`. With {@linkcode TokenSource}, it may be a function.
  */
-export interface ConnectOptions {
+export interface ConnectOptions<Token extends TokenSource = string> {
   /**
    * Base URLs of one or more nodes. The client learns the other members from them. Give several, in
    * case one is down at the start.
    */
   readonly endpoints: readonly string[];
-  /** The token, for a cluster that requires one. */
-  readonly token?: string | undefined;
+  /** The token, for a cluster that requires one, or a function that returns the present one. */
+  readonly token?: Token | undefined;
   /** Certificates for `https` endpoints, in Deno and Node; the runtime's if not given. */
   readonly tls?: TlsOptions;
   /** Milliseconds for a request with all its retries; 10,000 if not given. */
@@ -56,9 +59,10 @@ export interface ConnectOptions {
    */
   readonly webSocket?: OpenSocket | false;
   /**
-   * Called with the reason why a call waits or a mirror or a registration tries again, such as a refused
-   * connection. If it is not given, the client prints only what mirrors and registrations cannot get
-   * past by waiting, with `console.warn`.
+   * Called with the reason why a call has waited for three seconds, such as a refused connection, or why
+   * a mirror, a registration or the renewal of a lease tries again. A cause is told once, and again only
+   * after a minute without it. The client ignores what the callback throws. If it is not given, the client
+   * prints only what mirrors and registrations cannot get past by waiting, with `console.warn`.
    */
   readonly onError?: (error: Error) => void;
   /** Called once when the client is closed and its last request has ended. */

@@ -1,7 +1,8 @@
 // The `fetch` and the WebSockets of a client, with its token and certificates.
 
 import type { TlsOptions } from "./tls_options.ts";
-import type { OpenSocket } from "./socket.ts";
+import type { AccessToken } from "./access_token.ts";
+import type { OpenSocket, SocketLike } from "./socket.ts";
 import type { Fetch, Fetches } from "./http.ts";
 import { type Lookups, systemLookups, UNKNOWN_LOOKUPS } from "./lookups.ts";
 import { nodeTransport } from "./node_transport.ts";
@@ -11,7 +12,7 @@ import { sendingOnce } from "./sending_once.ts";
 /** The options of `connect` that decide the way to the nodes. */
 export interface TransportOptions {
   readonly endpoints: readonly string[];
-  readonly token?: string | undefined;
+  readonly token?: AccessToken | undefined;
   readonly tls?: TlsOptions;
   readonly fetch?: Fetch;
   readonly fetchOnce?: Fetch;
@@ -38,15 +39,9 @@ type RuntimeTransport = Omit<Transport, "fetchOnce" | "isChosen" | "mayReach">;
 /**
  * Returns the transport for a client's options.
  *
- * @throws {TypeError} if the token or the certificates cannot be used
+ * @throws {TypeError} if the certificates cannot be used
  */
 export function transportOf(options: TransportOptions): Transport {
-  const token = options.token?.trim();
-  if (token !== undefined && !/^[!-~]+$/.test(token)) {
-    throw new TypeError(
-      "Cannot use the token: It is empty, or contains spaces or non-ASCII characters",
-    );
-  }
   if (options.tls !== undefined && (options.fetch ?? options.fetchOnce) !== undefined) {
     throw new TypeError("Cannot use tls: A custom fetch must configure its own certificates");
   }
@@ -64,22 +59,40 @@ export function transportOf(options: TransportOptions): Transport {
   // A custom `fetch` must receive all requests.
   const { webSocket = !isCustom && base.webSocket } = options;
   const fetchOnce = options.fetchOnce ?? (isCustom ? null : sendingOnce(fetch));
-  if (token === undefined) return { ...base, fetch, fetchOnce, webSocket };
-  const authorized = (fetch: Fetch): Fetch => (url, init) =>
-    fetch(url, { ...init, headers: { ...init.headers, authorization: `Bearer ${token}` } });
+  const { token } = options;
+  if (token === undefined || (token.current === undefined && !token.isPending)) {
+    return { ...base, fetch, fetchOnce, webSocket };
+  }
+  const authorized = (fetch: Fetch): Fetch => (url, init) => {
+    if (token.current === undefined) return fetch(url, init);
+    const authorization = `Bearer ${token.current}`;
+    return fetch(url, { ...init, headers: { ...init.headers, authorization } });
+  };
   return {
     ...base,
     fetch: authorized(fetch),
     fetchOnce: fetchOnce && authorized(fetchOnce),
-    webSocket: webSocket && ((url, protocol) => {
-      const socket = webSocket(url, protocol);
-      // Browsers cannot set a header. No request has the id 0, and each will tell of a wrong token.
-      socket.addEventListener(
-        "open",
-        () => socket.send(JSON.stringify({ id: 0, op: "authenticate", token })),
-      );
-      return socket;
-    }),
+    webSocket: webSocket && ((url, protocol) => authenticated(webSocket(url, protocol), token)),
+  };
+}
+
+/** Returns a socket that sends the present token when it opens, and before a frame if that has changed. */
+function authenticated(socket: SocketLike, token: AccessToken): SocketLike {
+  let sent: string | undefined;
+  const authenticate = () => {
+    if (sent === token.current) return;
+    sent = token.current;
+    // Browsers cannot set a header. No request has the id 0, and each will tell of a wrong token.
+    socket.send(JSON.stringify({ id: 0, op: "authenticate", token: sent }));
+  };
+  socket.addEventListener("open", authenticate);
+  return {
+    send(text) {
+      authenticate();
+      socket.send(text);
+    },
+    close: (code) => socket.close(code),
+    addEventListener: socket.addEventListener.bind(socket),
   };
 }
 

@@ -1,6 +1,6 @@
 // Opens a database of a cluster.
 
-import type { ConnectOptions } from "@raftkv/client";
+import type { ConnectOptions, TokenSource } from "@raftkv/client";
 import { checkDatabaseName, KvConnectClient } from "@raftkv/client/kv-connect";
 import { ClusterKv } from "./cluster_kv.ts";
 import { Connection } from "./connection.ts";
@@ -9,7 +9,8 @@ import type { DenoKv } from "./deno_kv.ts";
 import { checkSerializer } from "./serializer.ts";
 
 /** Options of {@linkcode openKv}: those of the client, and a database. */
-export interface OpenKvOptions extends Omit<ConnectOptions, "webSocket"> {
+export interface OpenKvOptions<Token extends TokenSource = string>
+  extends Omit<ConnectOptions<Token>, "webSocket"> {
   /** The name of the database; `default` if not given. */
   readonly database?: string;
 }
@@ -20,7 +21,7 @@ export interface OpenKvOptions extends Omit<ConnectOptions, "webSocket"> {
  * @throws {TypeError} if an endpoint, the name of the database, the token or a certificate is wrong,
  *   or the runtime is not based on V8
  */
-export function openKv(options: OpenKvOptions): Promise<DenoKv> {
+export function openKv(options: OpenKvOptions<TokenSource>): Promise<DenoKv> {
   return new Promise((resolve) => {
     if (!Array.isArray(options?.endpoints)) {
       throw new TypeError('Cannot open the database: Expected { endpoints: ["http://…"] }');

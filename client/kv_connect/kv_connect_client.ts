@@ -7,6 +7,8 @@
 
 import { isDatabaseName, OPERATIONS } from "@raftkv/core/api";
 import type { Fetch } from "../connection/http.ts";
+import { AccessToken, type TokenSource } from "../connection/access_token.ts";
+import { reporterOf } from "../request/reporter.ts";
 import { Connections } from "../connection/connections.ts";
 import { Discovery } from "../nodes/discovery.ts";
 import { EndpointPicker } from "../nodes/endpoint_picker.ts";
@@ -60,11 +62,13 @@ export class KvConnectClient implements AsyncDisposable {
    *
    * @throws {TypeError} if an endpoint, the token or a certificate cannot be used
    */
-  constructor(options: ConnectOptions) {
+  constructor(options: ConnectOptions<TokenSource>) {
     const { random = Math.random, timers = systemTimers, discover: isLearning = true } = options;
     const endpoints = new EndpointPicker(options.endpoints, random);
     const timeoutMs = timeoutMsOf(options, TIMEOUT_MS_DEFAULT);
-    const transport = transportOf({ ...options, webSocket: false });
+    const token = new AccessToken(options.token, timers);
+    const { onWait } = reporterOf(timers, options.onError);
+    const transport = transportOf({ ...options, token, webSocket: false });
     const { fetch, mayReach } = transport;
     const connections = new Connections(transport, {
       timers,
@@ -73,7 +77,7 @@ export class KvConnectClient implements AsyncDisposable {
       onAnnounced() {},
     });
     const { send } = connections;
-    const shared = { send, timers, endpoints, closed: this.#closing.signal };
+    const shared = { send, timers, endpoints, token, onWait, closed: this.#closing.signal };
     const discovery = new Discovery({ ...shared, isLearning, mayReach });
     const context = { ...shared, random, discovery, timeoutMs, attemptStepMs: ATTEMPT_STEP_MS };
     const limiter = () =>
@@ -87,9 +91,10 @@ export class KvConnectClient implements AsyncDisposable {
       new Requester({ ...context, send: (endpoint, attempt) => send(endpoint, attempt, fetch) });
     this.#requester = this.#requesterOn(fetch);
     this.#limiters = { reads: limiter(), writes: limiter(), watches: limiter() };
-    this.#lanes = new WatchLanes(options, fetch);
+    this.#lanes = new WatchLanes({ ...options, token }, fetch);
     this.#release = async () => {
       await Promise.all([discovery.settled(), connections.close()]);
+      token.close();
       transport.close();
       await options.onClose?.();
     };

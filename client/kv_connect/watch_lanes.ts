@@ -2,8 +2,7 @@
 // so only the first few use the client's usual `fetch`, and further ones share HTTP/2 connections.
 
 import type { Fetch } from "../connection/http.ts";
-import { transportOf } from "../connection/transport.ts";
-import type { ConnectOptions } from "../options.ts";
+import { transportOf, type TransportOptions } from "../connection/transport.ts";
 import { http2Fetch } from "./http2_fetch.ts";
 
 /** The connections of some watches. */
@@ -21,13 +20,13 @@ const SHARED_WATCHES_MAX = 4_000;
 
 /** The lanes of one client. */
 export class WatchLanes {
-  readonly #options: ConnectOptions;
+  readonly #options: TransportOptions;
   readonly #usual: Lane;
   /** The number of watches in each lane. */
   readonly #counts = new Map<Lane, number>();
 
   /** @param fetch The usual `fetch`. */
-  constructor(options: ConnectOptions, fetch: Fetch) {
+  constructor(options: TransportOptions, fetch: Fetch) {
     this.#options = options;
     this.#usual = { fetch, isShared: false, leave: () => this.#count(this.#usual, -1) };
     this.#counts.set(this.#usual, 0);

@@ -2,7 +2,9 @@
 
 import type { Discovery } from "../nodes/discovery.ts";
 import { callOf } from "../wire/operation.ts";
-import { orNull } from "../kv_error.ts";
+import { isRefusal } from "../connection/access_token.ts";
+import { KvError, orNull } from "../kv_error.ts";
+import type { OnWait } from "../request/reporter.ts";
 import type { LeaseTime } from "../kv.ts";
 import { inStoreOf, type LeaseTerm, withTimeLeft } from "./keep_alive.ts";
 import { Lease, type LeaseContext } from "./lease.ts";
@@ -14,6 +16,7 @@ import type { Timers } from "../time/timers.ts";
 /** The options of {@linkcode Leases}. */
 export interface LeasesContext {
   readonly requester: Requester;
+  readonly onWait?: OnWait | undefined;
   readonly discovery: Pick<Discovery, "storeLost">;
   readonly timers: Timers;
   /** Aborted when the client is closed. */
@@ -55,11 +58,16 @@ export class Leases {
 
   /** Returns the functions that renew and revoke a lease. */
   contextOf(term: LeaseTerm): LeaseContext {
-    const { timers, closed } = this.#context;
+    const { timers, closed, onWait } = this.#context;
     return {
       timers,
       closed,
-      renew: (limit) => this.#change("leaseKeepAlive", term.id, inStoreOf(term, limit)),
+      renew: (limit) =>
+        this.#change("leaseKeepAlive", term.id, inStoreOf(term, limit)).catch((error) => {
+          // The renewal is repeated, and so no caller sees this failure.
+          if (error instanceof KvError && isRefusal(error)) onWait?.(error, Infinity);
+          throw error;
+        }),
       revoke: (limit) => this.#change("leaseRevoke", term.id, inStoreOf(term, limit)),
     };
   }

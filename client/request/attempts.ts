@@ -6,6 +6,7 @@
 // - At most two attempts are open. A third replaces a silent one, and only for a node that has just
 //   responded and can serve it: the end of an attempt leaves the outcome of a write unknown.
 // - An administrative request has one attempt at a time.
+// - After a refused token, the request goes on with a new one, and a write keeps its idempotency key.
 // - A write is `not_applied`, or moves to a new session, only after all its attempts have ended that way.
 
 import {
@@ -19,11 +20,13 @@ import {
   type SendRequest,
   silence,
 } from "../connection/attempt.ts";
+import { type AccessToken, isRefusal } from "../connection/access_token.ts";
 import { discard } from "../connection/http.ts";
 import type { KvError } from "../kv_error.ts";
 import type { Discovery } from "../nodes/discovery.ts";
 import type { EndpointPicker } from "../nodes/endpoint_picker.ts";
 import type { LeaderMonitor } from "../nodes/leader_monitor.ts";
+import { causeOf, NO_LEADER, type OnWait, QUIET_MS } from "./reporter.ts";
 import { LimitError, type RequestScope } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
 import type { Call } from "../wire/operation.ts";
@@ -53,6 +56,8 @@ export interface AttemptsContext {
   readonly endpoints: EndpointPicker;
   readonly discovery: Discovery;
   readonly monitor: LeaderMonitor;
+  readonly token?: AccessToken;
+  readonly onWait?: OnWait | undefined;
   /** Limits the share of the first attempt to this time, that of the second to twice as much, and so on. */
   readonly attemptStepMs?: number;
   /** Called with the failures of a request that is retried, and without once the store has answered. */
@@ -96,6 +101,7 @@ export class Attempts<T> {
   /** The attempts whose results are still to come, oldest first. */
   readonly #pending = new Set<OpenAttempt>();
   #count = 0;
+  #refusals = 0;
   /** The endpoint of the last attempt. */
   #endpoint: string | undefined;
   /** Whether an attempt that has ended may have been applied, with the present idempotency key. */
@@ -110,8 +116,10 @@ export class Attempts<T> {
 
   /** Returns the response. */
   async run(): Promise<T> {
+    const { token } = this.#context;
     this.#inbox.add("due");
     try {
+      if (token?.isPending) await token.load(this.#request.scope);
       for (;;) {
         const served = await this.#handle(await this.#inbox.take());
         if (served !== undefined) return served.response;
@@ -143,6 +151,7 @@ export class Attempts<T> {
       return;
     }
     for (const attempt of open) if (!attempt.isOverdue) this.#onOverdue(attempt);
+    if (open[0] !== undefined) this.#reportSilence(open[0]);
     if (open.length > 0 && !this.#hasTime) return this.#inbox.setAlarm(Infinity);
     if (open.length < 2 && (endpoints.stores.split !== null || endpoints.isDeserted)) {
       await discovery.recheck(this.#request.scope);
@@ -167,6 +176,19 @@ export class Attempts<T> {
     this.#record(attempt.endpoint, failure);
     if (attempt.isHeard()) endpoints.onSlow(attempt.endpoint);
     else discovery.note(attempt.endpoint, noResponse(failure));
+  }
+
+  #reportSilence({ endpoint, startMs }: OpenAttempt): void {
+    const { onWait, discovery, endpoints } = this.#context;
+    const { scope } = this.#request;
+    if (onWait === undefined || scope.elapsedMs < QUIET_MS) return;
+    // A node without a leader lets a request wait, and only a ping tells it from a silent one.
+    void discovery.ping(endpoint).then((isUp) => {
+      if (this.#open.length === 0) return;
+      const isLeaderless = isUp && endpoints.lacksLeader(endpoint);
+      const failure = isLeaderless ? NO_LEADER : silence(scope.elapsedMs - startMs);
+      onWait(causeOf(endpoint, failure), scope.elapsedMs);
+    });
   }
 
   #askForOffers(): void {
@@ -204,6 +226,7 @@ export class Attempts<T> {
     const attempt: OpenAttempt = {
       endpoint,
       startMs: scope.elapsedMs,
+      token: this.#context.token?.current,
       ending: new AbortController(),
       isOverdue: false,
       isNodeUp: false,
@@ -246,8 +269,15 @@ export class Attempts<T> {
     const verdict = this.#take(attempt, result);
     if (verdict.kind === "success") return verdict;
     if (attempt.ending.signal.reason === ENDINGS.replaced) return;
-    const { failure } = verdict;
+    const { token, onWait } = this.#context;
+    const { scope } = this.#request;
+    let { failure } = verdict;
+    if (token !== undefined && isRefusal(failure)) {
+      const use = { used: attempt.token, refusals: ++this.#refusals, scope };
+      failure = await token.afterRefusal(failure, use);
+    }
     let decision = this.#decide(failure);
+    if (decision.kind === "retry") onWait?.(causeOf(attempt.endpoint, failure), scope.elapsedMs);
     if (decision.kind !== "retry" && decision.kind !== "timeout" && this.#pending.size > 0) {
       this.#endOthers(attempt);
       const served = await this.#awaitResults();

@@ -16,6 +16,8 @@ import type { Call } from "../wire/operation.ts";
 export interface OpenAttempt extends MonitoredAttempt {
   /** The age of the request at its start. */
   readonly startMs: number;
+  /** The client's token at its start. */
+  readonly token: string | undefined;
   readonly ending: AbortController;
   /** Whether its share of the time is over. */
   isOverdue: boolean;
@@ -76,9 +78,12 @@ export function verdictOn<T>(
 
 /**
  * Returns a failure as it counts in a session. The client uses each number once, so a reused one proves that
- * the session is another client's: its own was in a store that no id tells from this one.
+ * the session is another client's: its own was in a store that no id tells from this one. Or an earlier
+ * attempt was applied with another token, which alone gets the result. That attempt is then in doubt, so the
+ * write does not move to a new session.
  */
 function inSession(failure: AttemptFailure): AttemptFailure {
   if (failure.kind !== "responded" || failure.code !== "idempotency_key_reused") return failure;
-  return { ...failure, code: "session_expired", message: STORE_REPLACED.message };
+  const message = `${STORE_REPLACED.message}, or an earlier attempt had another token`;
+  return { ...failure, code: "session_expired", message };
 }

@@ -5,7 +5,9 @@ import { KvError } from "../kv_error.ts";
 import type { EndpointPicker } from "../nodes/endpoint_picker.ts";
 import { RequestScope, TIMED_OUT } from "../time/request_scope.ts";
 import { backoffMs } from "../time/backoff.ts";
-import { silence } from "../connection/attempt.ts";
+import { type AccessToken, isRefusal } from "../connection/access_token.ts";
+import { type AttemptFailure, otherStore, silence } from "../connection/attempt.ts";
+import { causeOf, NO_LEADER, type OnWait, QUIET_MS } from "../request/reporter.ts";
 import type { PendingWatch } from "../request/requester.ts";
 import { selectionFields } from "../txn/selection.ts";
 import type { Timers } from "../time/timers.ts";
@@ -26,6 +28,8 @@ export interface WatcherContext {
   readonly closed: AbortSignal;
   /** Returns all entries of a selection at one revision. */
   readonly list: (options: WatchOptions) => Promise<ListedState>;
+  readonly token?: AccessToken;
+  readonly onWait?: OnWait | undefined;
   /** Aborted when the caller stops iterating. */
   readonly left?: AbortSignal;
   /** Called when a node has accepted the watch. */
@@ -53,6 +57,8 @@ const QUIET_BOOKMARKS_MAX = 3;
  * After this time without a message the connection counts as dead; TCP may not notice for hours.
  */
 const SILENCE_MS_MAX = 3 * BOOKMARK_MS;
+
+const OTHER_STORE = otherStore("not_applied");
 
 /**
  * Watches the keys of `options`. If these name no first revision, it connects at once and not at
@@ -96,13 +102,15 @@ export async function* follow(
   context: WatcherContext,
   options: WatchOptions,
 ): AsyncGenerator<WatchEvent, void, undefined> {
-  const { endpoints, timers, random, closed, left } = context;
+  const { endpoints, timers, random, closed, left, token, onWait } = context;
   const scope = new RequestScope(timers, Infinity, [closed, left, options.signal]);
   const position = positionOf(options, endpoints.stores.generation);
   let attempts = 0;
   let resets = 0;
   let endpoint: string | undefined;
+  const trouble: Trouble = { refusals: 0, sinceMs: undefined };
   try {
+    if (token?.isPending) await token.load(scope);
     for (;;) {
       if (position.generation !== endpoints.stores.generation) {
         position.generation = endpoints.stores.generation;
@@ -113,7 +121,7 @@ export async function* follow(
       if (position.isBehind) {
         // Under load, a short history may be compacted again before each watch begins.
         if (resets > 0) await scope.sleep(backoffMs(resets, random()));
-        const state = await listed(context, options);
+        const state = await listed(context, options, trouble);
         if (state === null || position.generation !== endpoints.stores.generation) {
           await scope.sleep(backoffMs(++attempts, random()));
           continue;
@@ -122,25 +130,29 @@ export async function* follow(
         position.next = revision + 1;
         position.isBehind = false;
         resets++;
+        trouble.sinceMs = undefined;
         yield { type: "reset", revision, entries };
       }
       endpoint = endpoints.choose({
         preference: "any",
         avoid: endpoint === undefined ? [] : [endpoint],
       });
+      const used = token?.current;
       try {
         for await (const event of connect(context, { scope, endpoint, position, options })) {
-          attempts = resets = 0;
+          // A node without a leader may accept a watch, but sends it nothing further.
+          if (attempts === 0 || !endpoints.lacksLeader(endpoint)) trouble.sinceMs = undefined;
+          attempts = resets = trouble.refusals = 0;
           if (event.type !== "bookmark" || options.bookmarks === true) yield event;
         }
+        const cause = endpoints.stores.isOfOtherStore(endpoint) ? OTHER_STORE : NO_LEADER;
+        if (!position.isBehind) onWait?.(causeOf(endpoint, cause), waitedMsOf(trouble, timers));
       } catch (error) {
         scope.signal.throwIfAborted();
         if (!(error instanceof WatchBroken)) throw error;
         position.isBehind = isCompacted(error);
         if (position.isBehind) continue;
-        throwIfFinal(error);
-        endpoints.onNoResponse(endpoint, timers.nowMs());
-        if ("silentMs" in error.failure) await checkOthers(context, { scope, endpoint });
+        await onBroken(context, { scope, endpoint, trouble, used, failure: error.failure });
       }
       if (!position.isBehind) await scope.sleep(backoffMs(++attempts, random()));
     }
@@ -150,6 +162,39 @@ export async function* follow(
   } finally {
     scope.dispose();
   }
+}
+
+/** The failures of a watch since a node last served it. */
+interface Trouble {
+  refusals: number;
+  /** The time of the first; undefined if there is none. */
+  sinceMs: number | undefined;
+}
+
+/** Returns the age of the trouble, which a failure begins if there is none. */
+function waitedMsOf(trouble: Trouble, timers: Timers, silentMs = 0): number {
+  return timers.nowMs() - (trouble.sinceMs ??= timers.nowMs() - silentMs);
+}
+
+/** Prepares the next connection after a failure, or throws if there can be none. */
+async function onBroken(
+  context: WatcherContext,
+  { scope, endpoint, trouble, used, failure }: {
+    readonly scope: RequestScope;
+    readonly endpoint: string;
+    readonly trouble: Trouble;
+    /** The client's token when the connection began. */
+    readonly used: string | undefined;
+    readonly failure: AttemptFailure;
+  },
+): Promise<void> {
+  const { endpoints, timers, token, onWait } = context;
+  const use = { used, scope, refusals: isRefusal(failure) ? ++trouble.refusals : 0 };
+  throwIfFinal(token && use.refusals > 0 ? await token.afterRefusal(failure, use) : failure);
+  const silentMs = "silentMs" in failure ? failure.silentMs : undefined;
+  onWait?.(causeOf(endpoint, failure), waitedMsOf(trouble, timers, silentMs));
+  endpoints.onNoResponse(endpoint, timers.nowMs());
+  if (silentMs !== undefined) await checkOthers(context, { scope, endpoint });
 }
 
 /** Asks the other nodes at once. More of them may be gone, and each would cost a whole silence. */
@@ -162,14 +207,22 @@ async function checkOthers(
 }
 
 /** Returns the current entries; null after a failure that may pass. */
-async function listed(context: WatcherContext, options: WatchOptions): Promise<ListedState | null> {
+async function listed(
+  context: WatcherContext,
+  options: WatchOptions,
+  trouble: Trouble,
+): Promise<ListedState | null> {
+  const { timers, onWait } = context;
+  const startMs = timers.nowMs();
   try {
     return await context.list(options);
   } catch (error) {
     // A long list is read in pages, and may be compacted in between.
     const isPassing = error instanceof KvError && (error.retryable || error.code === "compacted");
-    if (isPassing) return null;
-    throw error;
+    if (!isPassing) throw error;
+    // A longer request has told its cause itself.
+    if (timers.nowMs() - startMs < 1.5 * QUIET_MS) onWait?.(error, waitedMsOf(trouble, timers));
+    return null;
   }
 }
 
@@ -313,7 +366,7 @@ function isCompacted({ failure }: WatchBroken): boolean {
 }
 
 /** Throws a failure that no other node would accept either. */
-function throwIfFinal({ failure }: WatchBroken): void {
+function throwIfFinal(failure: AttemptFailure): void {
   if (failure.kind !== "responded" || failure.retryable) return;
   const { code, message, retryable, outcome } = failure;
   throw new KvError(message, { code, retryable, outcome });

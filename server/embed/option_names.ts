@@ -15,7 +15,13 @@ const RENAMED: Readonly<Record<string, keyof OpenOptions>> = {
 };
 
 /** The options that are no settings of the node. */
-const OTHER_OPTIONS: readonly (keyof OpenOptions)[] = ["token", "timeoutMs", "onEvent", "settings"];
+const OTHER_OPTIONS: readonly (keyof OpenOptions)[] = [
+  "token",
+  "timeoutMs",
+  "onError",
+  "onEvent",
+  "settings",
+];
 
 /** Returns the name of a setting's option. */
 export function optionOf({ name }: Setting<unknown>): string {
@@ -38,7 +44,10 @@ export function inSettings(name: string): string {
  * @param further The options that only this call has.
  * @throws {ConfigError} if an unknown option looks like a protection
  */
-export function warnOfUnknownNames(options: OpenOptions, further: readonly string[]): void {
+export function warnOfUnknownNames(
+  options: Pick<OpenOptions, "settings">,
+  further: readonly string[],
+): void {
   const known = [...SETTINGS.map(optionOf), ...OTHER_OPTIONS, ...further];
   for (const name of Object.keys(options)) {
     if (known.includes(name)) continue;

@@ -1,12 +1,13 @@
 // The options of an embedded node. Each setting of `NODE_SETTINGS` has one; a test compares the two.
 
+import type { TokenSource } from "@raftkv/client";
 import type { LogLevel, NodeEvent, TlsMode } from "@raftkv/server";
 
 /**
  * Options of {@linkcode Opener.open}, {@linkcode Opener.openKv} and {@linkcode Opener.openMachine}.
  * The node reads no environment variable. It ignores an unknown option, with a warning on the console.
  */
-export interface OpenOptions {
+export interface OpenOptions<Token extends TokenSource = string> {
   /** The data directory. If not given, the data is in memory and lost when the node is closed. */
   readonly directory?: string;
   /**
@@ -48,8 +49,10 @@ export interface OpenOptions {
    * The program then needs a `token` of its own.
    */
   readonly rootTokenFile?: string;
-  /** The token of this program's own requests; `rootToken` if not given. */
-  readonly token?: string;
+  /** The token of this program's own requests, or a function that returns it; `rootToken` if not given. */
+  readonly token?: Token;
+  /** Called with the reason why a call of this program waits, as `onError` of `connect` is. */
+  readonly onError?: (error: Error) => void;
 
   /** The path of the node's certificate, in PEM. It turns TLS on. The node follows its changes. */
   readonly tlsCert?: string;

@@ -1,7 +1,13 @@
 // Opens nodes in this process.
 
 import { type NodeEvent, type RunningNode, startNode, type StartOptions } from "@raftkv/server";
-import { connect, type ConnectedClient, type ConnectOptions, type Kv } from "@raftkv/client";
+import {
+  connect,
+  type ConnectedClient,
+  type ConnectOptions,
+  type Kv,
+  type TokenSource,
+} from "@raftkv/client";
 import { checkDatabaseName } from "@raftkv/client/kv-connect";
 import { type DenoKv, openKv } from "@raftkv/denokv";
 import type { DefinedStateMachine } from "./define_state_machine.ts";
@@ -21,7 +27,8 @@ export interface EmbeddedKv extends Kv {
 }
 
 /** Options of {@linkcode Opener.openKv}. */
-export interface EmbeddedDenoKvOptions extends OpenOptions {
+export interface EmbeddedDenoKvOptions<Token extends TokenSource = string>
+  extends OpenOptions<Token> {
   /** The name of the database; `default` if not given. */
   readonly database?: string;
 }
@@ -33,7 +40,7 @@ export interface EmbeddedDenoKv extends DenoKv {
 }
 
 /** The type of {@linkcode RaftKV}. */
-export interface Opener<Store = EmbeddedKv> {
+export interface Opener<Store = EmbeddedKv, Token extends TokenSource = string> {
   /**
    * Starts a node of the key-value store and resolves when it accepts requests. These wait if an
    * election is still in progress.
@@ -52,7 +59,7 @@ export interface Opener<Store = EmbeddedKv> {
    * @throws {NotAMemberError} if the node no longer belongs to its cluster
    * @throws {RunsTwiceError} if another process runs on a copy of the directory
    */
-  open(options?: OpenOptions): Promise<Store>;
+  open(options?: OpenOptions<Token>): Promise<Store>;
 
   /**
    * Starts a node of the key-value store, and returns a database with the interface of `Deno.Kv`.
@@ -62,7 +69,7 @@ export interface Opener<Store = EmbeddedKv> {
    * @throws {TypeError} if the name of the database is not valid
    * @throws the same errors as {@linkcode Opener.open}
    */
-  openKv(options?: EmbeddedDenoKvOptions): Promise<EmbeddedDenoKv>;
+  openKv(options?: EmbeddedDenoKvOptions<Token>): Promise<EmbeddedDenoKv>;
 
   /**
    * Starts a node of a custom state machine. All members of a cluster must run the same one.
@@ -87,16 +94,16 @@ export interface Opener<Store = EmbeddedKv> {
  * await kv.put("name", "RaftKV");
  * ```
  */
-export const RaftKV: Opener<EmbeddedKv & ConnectedClient> = {
-  async open(options: OpenOptions = {}): Promise<EmbeddedKv & ConnectedClient> {
+export const RaftKV: Opener<EmbeddedKv & ConnectedClient, TokenSource> = {
+  async open(options: OpenOptions<TokenSource> = {}): Promise<EmbeddedKv & ConnectedClient> {
     return await withNode(readOptions(options), connect, { ...options, isShared: false });
   },
 
-  async openKv(options: EmbeddedDenoKvOptions = {}): Promise<EmbeddedDenoKv> {
+  async openKv(options: EmbeddedDenoKvOptions<TokenSource> = {}): Promise<EmbeddedDenoKv> {
     const setup = readOptions(options, ["database"]);
     const { database = "default" } = options;
     checkDatabaseName(database);
-    const open = (connection: ConnectOptions) => openKv({ ...connection, database });
+    const open = (connection: ConnectOptions<TokenSource>) => openKv({ ...connection, database });
     return await withNode(setup, open, { ...options, isShared: true });
   },
 
@@ -121,11 +128,11 @@ function warnOfErrors(event: NodeEvent): void {
 /** Opens a client that uses a node until it is closed. */
 async function withNode<Store extends object>(
   setup: NodeSetup,
-  open: (connection: ConnectOptions) => Store | Promise<Store>,
-  options: OpenOptions & { readonly isShared: boolean },
+  open: (connection: ConnectOptions<TokenSource>) => Store | Promise<Store>,
+  options: OpenOptions<TokenSource> & { readonly isShared: boolean },
 ): Promise<Store & { readonly node: RunningNode }> {
   const { config, wording } = setup;
-  const { token = config.rootToken, timeoutMs } = options;
+  const { token = config.rootToken, timeoutMs, onError } = options;
   const { node, release } = await useNode(config, {
     start: (onEvent) => startWith((start) => startNode(config, start), { ...setup, onEvent }),
     onEvent: options.onEvent,
@@ -140,6 +147,7 @@ async function withNode<Store extends object>(
       fetch,
       fetchOnce: fetch,
       onClose: release,
+      ...onError === undefined ? {} : { onError },
       ...timeoutMs === undefined ? {} : { timeoutMs },
     });
     return Object.assign(client, { node });

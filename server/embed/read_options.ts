@@ -1,5 +1,6 @@
 // Turns the options of a program into the configuration of a node, by the table of settings.
 
+import type { TokenSource } from "@raftkv/client";
 import { isDeepStrictEqual } from "node:util";
 import {
   ConfigError,
@@ -40,7 +41,10 @@ type GivenSettings = ReadonlyMap<string, Given>;
  * @throws {TypeError} if the options or `settings` are not an object
  * @throws {ConfigError} if a value is invalid, or two contradict each other
  */
-export function readOptions(options: OpenOptions, further: readonly string[] = []): NodeSetup {
+export function readOptions(
+  options: OpenOptions<TokenSource>,
+  further: readonly string[] = [],
+): NodeSetup {
   if (!isRecord(options)) {
     throw new TypeError(`Expected options, such as { directory: "./data" }: ${shown(options)}`);
   }
@@ -78,7 +82,10 @@ function configOf(given: GivenSettings): NodeConfig {
 }
 
 /** Returns each place at which the program names a setting, and the value there. */
-function placesOf(options: OpenOptions, setting: Setting<unknown>): [string, unknown][] {
+function placesOf(
+  options: OpenOptions<TokenSource>,
+  setting: Setting<unknown>,
+): [string, unknown][] {
   const { settings = {} } = options;
   const option = optionOf(setting);
   const places = spellingsOf(setting).filter((name) => Object.hasOwn(settings, name))
@@ -87,7 +94,7 @@ function placesOf(options: OpenOptions, setting: Setting<unknown>): [string, unk
 }
 
 /** Returns the value of a setting; null if it is not given. */
-function readSetting(options: OpenOptions, setting: Setting<unknown>): Given | null {
+function readSetting(options: OpenOptions<TokenSource>, setting: Setting<unknown>): Given | null {
   let first: Given | null = null;
   for (const [source, value] of placesOf(options, setting)) {
     if (value === undefined || isNoOrigin(value, setting)) continue;
@@ -136,7 +143,7 @@ const PROTECTIONS: readonly (readonly string[])[] = [
 ];
 
 /** Refuses a protection that is named but undefined: an unset variable would leave the store open. */
-function checkProtections(options: OpenOptions, given: GivenSettings): void {
+function checkProtections(options: OpenOptions<TokenSource>, given: GivenSettings): void {
   for (const names of PROTECTIONS) {
     if (names.some((name) => given.has(name))) continue;
     const settings = SETTINGS.filter(({ name }) => names.includes(name));
