@@ -2,7 +2,7 @@
 
 import { type Claim, ClaimLostError, type ClaimOptions, type Kv, KvError } from "@raftkv/client";
 import type { Flag, Invocation } from "./command.ts";
-import { connectFor } from "./connect/connection.ts";
+import { connectFor, outageNotes } from "./connect/connection.ts";
 import { durationMsIn, secondsIn } from "./parse/units.ts";
 import { EXIT } from "./exit_code.ts";
 import { CommandFailure } from "./failures.ts";
@@ -51,9 +51,11 @@ export async function runWhileHolding(
     await output.note("flags after PROGRAM go to raftkv; to pass them on, put -- before PROGRAM");
   }
   using stop = stopSignal(context);
-  await using client = connectFor(invocation, { isLong: true });
+  const notes = outageNotes(invocation);
+  await using client = connectFor(invocation, { isLong: true, onError: notes.onError });
   // The claim waits through any outage. At the start, a wrong address is more likely.
   await client.health({ signal: stop.signal });
+  notes.start();
   const options = { ...claimOptions(invocation), signal: stop.signal };
   const claim = await output.track(holding.claim(client, options));
   let code: number;

@@ -2,7 +2,7 @@
 
 import type { LeaseTime } from "@raftkv/client";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { connectFor, outageNotes } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
 import { printableKey } from "../terminal/printable.ts";
@@ -83,8 +83,10 @@ async function keepAlive(invocation: Invocation<"once">, argument: string): Prom
   const id = await idOf(argument);
   const { flags, output, context } = invocation;
   using stop = stopSignal(context);
-  await using client = connectFor(invocation, { isLong: true });
+  const notes = outageNotes(invocation);
+  await using client = connectFor(invocation, { isLong: true, onError: notes.onError });
   const lease = await client.adoptLease(id, { signal: stop.signal });
+  notes.start();
   const { ttl } = lease;
   await output.result({ json: { lease: id, ttl }, text: `renewed ${id} for ${ttl} s` });
   if (flags.has("once")) return EXIT.ok;

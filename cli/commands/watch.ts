@@ -3,7 +3,7 @@
 import type { Client, WatchEvent, WatchOptions } from "@raftkv/client";
 import { responseJson } from "../terminal/output.ts";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { connectFor, outageNotes } from "../connect/connection.ts";
 import type { Sink } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
@@ -77,7 +77,8 @@ async function watch(
     throw new UsageError("Cannot use --initial together with --from or --since");
   }
   const stop = stopSignal(context);
-  await using client = connectFor(invocation, { isLong: true });
+  const notes = outageNotes(invocation);
+  await using client = connectFor(invocation, { isLong: true, onError: notes.onError });
   const options: WatchOptions = {
     initial: flags.has("initial"),
     prevKv: flags.has("prev"),
@@ -86,6 +87,7 @@ async function watch(
   try {
     // A watch waits through any outage. At the start, a wrong address is more likely.
     await client.health({ signal: stop.signal });
+    notes.start();
     const keys = key === undefined
       ? { prefix: await prefixIn(client, prefix) }
       : { key: await keyIn(client, key) };

@@ -1,12 +1,19 @@
 // Connects a command to the nodes that its flags name.
 
-import { connect, type ConnectedClient, type ConnectOptions, KvError } from "@raftkv/client";
+import {
+  connect,
+  type ConnectedClient,
+  type ConnectOptions,
+  KvError,
+  type TokenSource,
+} from "@raftkv/client";
 import { clientTransport } from "./client_transport.ts";
 import type { Invocation } from "../command.ts";
 import { asUsage, UsageError } from "../failures.ts";
 import { proxyHint } from "./proxies.ts";
 import { describeSeconds, durationMsIn } from "../parse/units.ts";
-import { credentialsOf, hasCertificates } from "./credentials.ts";
+import { credentialsOf, hasCertificates, tokenSourceOf } from "./credentials.ts";
+import { printable } from "../terminal/printable.ts";
 
 /** The addresses of `raftkv cluster`. */
 const ENDPOINTS_DEFAULT: readonly string[] = ["localhost:8001", "localhost:8002", "localhost:8003"];
@@ -66,6 +73,25 @@ export function connectFor(invocation: Invocation, options: ClientOptions = {}):
   return asUsage(() => connect(connectOptionsOf(invocation, options)));
 }
 
+/** The notes of a command that waits through outages. */
+export interface OutageNotes {
+  /** The option of {@linkcode connectFor}. */
+  readonly onError: (error: Error) => void;
+  /** Turns the notes on. Until then, a failure ends the command, which names the cause. */
+  start(): void;
+}
+
+/** Returns the notes that tell why a command waits. */
+export function outageNotes({ output }: Invocation): OutageNotes {
+  let hasStarted = false;
+  return {
+    onError({ message }) {
+      if (hasStarted) output.note(`still trying: ${printable(message)}`).catch(() => {});
+    },
+    start: () => hasStarted = true,
+  };
+}
+
 /** The response of one node, or the reason why there is none. */
 export type NodeResult<T> = { readonly endpoint: string } & (T | { readonly error: string });
 
@@ -108,27 +134,34 @@ interface ClientOptions {
   readonly endpoints?: readonly string[];
   /** Called in place of the note that no node is running. */
   readonly onAllRefused?: () => void;
+  /** Called with the reason why a call waits, as `onError` of `connect` is. */
+  readonly onError?: (error: Error) => void;
 }
 
 /** Returns the options of a command's client. */
-export function connectOptionsOf(invocation: Invocation, options: ClientOptions): ConnectOptions {
-  const { isLong = false, isBulk = false, isInOrder, token } = options;
+export function connectOptionsOf(
+  invocation: Invocation,
+  options: ClientOptions,
+): ConnectOptions<TokenSource> {
+  const { isLong = false, isBulk = false, isInOrder, onError } = options;
   const { endpoints = endpointsOf(invocation) } = options;
   const timeoutMs = timeoutMsOf(invocation, { isBulk });
+  const credentials = credentialsOf(invocation);
   return {
     endpoints,
     timeoutMs,
     discover: isLong,
     ...isInOrder ? { random: () => Math.random() / endpoints.length } : {},
     ...clientTransport({
-      ...credentialsOf(invocation),
+      ...credentials,
       env: (name) => invocation.context.env(name),
       onHint: (hint) => invocation.output.explain(hint),
       endpoints,
       onAllRefused: options.onAllRefused ??
         (() => void noteRefusal(invocation, { endpoints, timeoutMs })),
     }),
-    ...token === undefined ? {} : { token },
+    token: options.token ?? (credentials.token && tokenSourceOf(invocation, credentials.token)),
+    ...onError === undefined ? {} : { onError },
   };
 }
 

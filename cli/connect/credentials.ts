@@ -1,6 +1,6 @@
 // The token and the certificates that the flags and variables of a command name.
 
-import type { TlsOptions } from "@raftkv/client";
+import type { TlsOptions, TokenSource } from "@raftkv/client";
 import { readCertificates, readChain, readToken } from "@raftkv/server/credentials";
 import type { CommonOption, Invocation } from "../command.ts";
 import { reasonOf, UsageError } from "../failures.ts";
@@ -18,6 +18,23 @@ export interface ClientCredentials {
  */
 export function credentialsOf(invocation: Invocation): ClientCredentials {
   return usable(() => ({ token: tokenOf(invocation), tls: tlsOf(invocation, TLS_FLAGS) }));
+}
+
+/**
+ * Returns the source of a command's token: for a file, a function that reads it again.
+ *
+ * @param token The token that the command has read at its start.
+ */
+export function tokenSourceOf(invocation: Invocation, token: string): TokenSource {
+  const file = tokenFileOf(invocation);
+  if (file === null) return token;
+  let isFirst = true;
+  return () => {
+    // A pipe has its content only once, and a second read could wait for ever.
+    const isReadable = !isFirst && Deno.statSync(file.path).isFile;
+    isFirst = false;
+    return isReadable ? readToken(file) : token;
+  };
 }
 
 /** The flags that name an authority, a client certificate and its key. */
@@ -64,10 +81,15 @@ export function variableToken({ context }: Invocation): string {
 }
 
 function tokenOf(invocation: Invocation): string | undefined {
-  const given = variableToken(invocation);
-  if (given !== "" && invocation.flags.get("token-file") === undefined) return given;
-  const file = fileOf(invocation, "token-file");
-  return file === null ? undefined : readToken(file);
+  const file = tokenFileOf(invocation);
+  return file === null ? variableToken(invocation) || undefined : readToken(file);
+}
+
+/** Returns the file of the token. A token in the environment wins over a file that is named there. */
+function tokenFileOf(invocation: Invocation) {
+  const isInVariable = variableToken(invocation) !== "" &&
+    invocation.flags.get("token-file") === undefined;
+  return isInVariable ? null : fileOf(invocation, "token-file");
 }
 
 function tlsOf<Name extends string>(
