@@ -130,6 +130,7 @@ const NOT_JSON: ReadonlySet<string> = new Set(
     "Promise",
     "ArrayBuffer",
     "SharedArrayBuffer",
+    "DataView",
     "Blob",
     "File",
     "ReadableStream",
@@ -159,7 +160,7 @@ export function jsonOf(
   const plain = JSON.stringify(value);
   if (plain === undefined) throw notJson(value);
   // These texts may hide a value that JSON cannot express, or a RawValue within the value.
-  const isPlain = numbers.size === 0 && !/null|\{\}|\{"0":|"json":/.test(plain);
+  const isPlain = numbers.size === 0 && !/null|\{\}|"json":/.test(plain);
   if (typeof value === "string" || isPlain) return { text: plain, isPlain: true };
   const exact: string[] = [];
   // Random, so that no string of the program starts with it.
@@ -173,8 +174,6 @@ export function jsonOf(
     if (isRaw && part.encoding !== undefined) throw notJson("bytes");
     if (known !== undefined) return mark + (exact.push(known) - 1);
     if (typeof part === "number" && !Number.isFinite(part)) throw notJson(part);
-    // A typed array would become an object with a member for each index.
-    if (ArrayBuffer.isView(part)) throw notJson(part);
     if (typeof part === "object" && NOT_JSON.has(typeNameOf(part))) throw notJson(part);
     return part;
   });

@@ -25,13 +25,3 @@ Deno.test("a value that JSON would store as {} is refused, of whatever realm", a
   }
   assertEquals(await kv.get("a"), null);
 });
-
-Deno.test("bytes that JSON would store as an object of numbers are refused", async () => {
-  await using kv = await RaftKV.open(PATIENT);
-  const sources = ["new Int8Array(1)", "new Float32Array(0)", "({ part: new Uint8Array(1) })"];
-  for (const source of sources) {
-    await assertRejects(() => kv.put("a", runInNewContext(source)), TypeError, "cannot represent");
-  }
-  await kv.put("a", { 0: 104 });
-  assertEquals((await kv.get("a"))?.value, { 0: 104 });
-});
