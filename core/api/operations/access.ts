@@ -90,7 +90,7 @@ export const ACCESS_OPERATIONS = {
     },
   },
   bindCertificate: {
-    summary: "Binds roles to the common name of client certificates, as a token without a secret.",
+    summary: "Creates a token without a secret, which client certificates with a common name have.",
     method: "POST",
     path: "/v1/certificates",
     subject: "Access",

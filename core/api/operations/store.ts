@@ -40,8 +40,7 @@ export const STORE_OPERATIONS = {
     },
   },
   search: {
-    summary:
-      "Lists the keys below a prefix whose name after it, or whose value, contains a string.",
+    summary: "Lists the keys below a prefix whose rest, or value, contains a string.",
     method: "GET",
     path: "/v1/search",
     subject: "Keys",
