@@ -7,6 +7,7 @@ import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { readInput } from "../context.ts";
+import { parseJsonValue } from "../parse/json_value.ts";
 import { keyIn } from "../parse/keys.ts";
 import { leaseIdIn } from "../parse/lease_id.ts";
 import { counted, countIn, secondsIn } from "../parse/units.ts";
@@ -127,7 +128,11 @@ async function valueOf(
   if (flags.has("value-json") && flags.has("value-deno")) {
     throw new UsageError("Cannot use --value-json together with --value-deno");
   }
-  const parse = flags.has("value-json") ? jsonOf : flags.has("value-deno") ? denoValueOf : null;
+  const parse = flags.has("value-json")
+    ? parseJsonValue
+    : flags.has("value-deno")
+    ? denoValueOf
+    : null;
   if (given !== undefined && given !== "-") return parse?.(given) ?? given;
   const source = path ?? "-";
   try {
@@ -153,14 +158,6 @@ async function valueOf(
 const NO_VALUE =
   "Too few arguments: raftkv put KEY VALUE, KEY --file FILE, or KEY - for standard input";
 const HINT = "; use --file to store bytes unchanged";
-
-function jsonOf(text: string): RawValue {
-  try {
-    return rawJson(text);
-  } catch {
-    throw new UsageError("Cannot read VALUE: It is not JSON, which --value-json requires");
-  }
-}
 
 function denoValueOf(text: string): string | Uint8Array | RawValue {
   try {

@@ -92,7 +92,7 @@ class FolderReader implements Folder {
       const real = Deno.realPathSync(path);
       checkTarget(real, ancestors);
       const { isDirectory, isFile, size } = Deno.statSync(real);
-      if (isFile) this.values.set(name, valueOf(real, { isJson: /\.json$/i.test(name), size }));
+      if (isFile) this.values.set(name, readValue(real, { name, size }));
       else if (isDirectory) children = this.#childrenOf(place, real);
       else throw new Error("It is neither a file nor a folder");
     } catch (error) {
@@ -175,7 +175,18 @@ function checkTarget(real: string, ancestors: readonly string[]): void {
   }
 }
 
-function valueOf(path: string, { isJson, size }: { isJson: boolean; size: number }): RawValue {
+/** Whether the file of a name holds its value as JSON. */
+export function isJsonName(name: string): boolean {
+  return /\.json$/i.test(name);
+}
+
+/**
+ * Reads the value of a file.
+ *
+ * @throws {Error} if the file is unreadable, too large, or not the JSON that its name promises
+ */
+export function readValue(path: string, { name, size }: { name: string; size: number }): RawValue {
+  const isJson = isJsonName(name);
   if (size > (isJson ? JSON_FILE_BYTES_MAX : LIMITS.valueBytesMax)) {
     throw new Error("The value is larger than 1,048,576 bytes");
   }

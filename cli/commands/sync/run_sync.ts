@@ -5,15 +5,16 @@ import { UndoCheck } from "../../bulk/undo_check.ts";
 import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
-import { CommandFailure, UsageError } from "../../failures.ts";
+import { CommandFailure } from "../../failures.ts";
+import { asksToDelete, checkDeletions } from "../../parse/deletion_flags.ts";
 import { counted, countIn } from "../../parse/units.ts";
 import { canAnswer, confirm } from "../../terminal/confirm.ts";
 import { forecastOf } from "./forecast.ts";
-import { partsOf, planSync, type SyncGoal, type SyncPlan } from "./plan.ts";
+import { partsOf, planSync, type SyncGoal } from "./plan.ts";
 import { describeSkipped, showPlan } from "./show.ts";
 import { readSource } from "./source.ts";
 import { undoWarning } from "./undo.ts";
-import { endsInSeparator, extraWarnings } from "./warnings.ts";
+import { extraWarnings } from "./warnings.ts";
 import { SyncWriter } from "./write.ts";
 
 type SyncInvocation = Invocation<
@@ -40,7 +41,8 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
     ...forecast?.warnings ?? [],
   ].filter((warning) => typeof warning === "string");
   for (const warning of warnings) await output.note(warning);
-  checkDeletions(plan, deletionsMax);
+  // A dry run fails too, so that the review of a change meets the limit before its merge.
+  checkDeletions(partsOf(plan).deletions.length, { deletionsMax, unit: "key" });
   if (isDry || forecast === null) {
     if (output.isJson) await output.result({ json: { ...shown, warnings, written: 0 }, text: "" });
     return flags.has("check") && plan.hasDifference ? EXIT.failed : EXIT.ok;
@@ -81,27 +83,11 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
 
 async function goalOf(invocation: SyncInvocation): Promise<SyncGoal> {
   const { flags, positionals: [path = "", prefix = ""] } = invocation;
-  const mayDelete = flags.has("delete");
-  // An unset variable of the shell must not mean the whole store.
-  if (mayDelete && !endsInSeparator(prefix)) {
-    throw new UsageError("Cannot use --delete: PREFIX must end in /, : or a full stop");
-  }
-  if (!mayDelete && flags.get("max-delete") !== undefined) {
-    throw new UsageError("Cannot use --max-delete without --delete");
-  }
+  const mayDelete = asksToDelete(flags, prefix);
   const source = await readSource(invocation, { path, prefix });
   if (mayDelete && source.entries.length === 0) {
     const message = `Cannot use --delete: "${path}" has no keys; raftkv del --prefix deletes all`;
     throw new CommandFailure(message, { code: "empty_source" });
   }
   return { source, mayDelete };
-}
-
-/** Fails a dry run too, so that the review of a change meets the limit before its merge. */
-function checkDeletions(plan: SyncPlan, deletionsMax: number): void {
-  const { length } = partsOf(plan).deletions;
-  if (length <= deletionsMax) return;
-  const message = `Nothing was changed: The plan deletes ${counted(length, "key")}, and ` +
-    `--max-delete allows ${deletionsMax}`;
-  throw new CommandFailure(message, { code: "too_many_deletions" });
 }

@@ -1,17 +1,18 @@
 // The entries that a prefix should have, from a file or a folder.
 
-import ignore from "ignore";
 import type { PastEntry, RawValue } from "@raftkv/client";
 import { compareKeys } from "@raftkv/client/bulk/internal";
 import type { Invocation } from "../../command.ts";
 import { isServerUrl, isSqlite } from "../../deno_kv/location.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 import { counted } from "../../parse/units.ts";
+import { type IsExcluded, matcherOf } from "../../sources/exclusion.ts";
 import { type Folder, readFolder, withItsFolders } from "../../sources/folder.ts";
 import { formatAmong, FORMATS, isYamlName } from "../../sources/pair.ts";
 import { refusalOf, storedFormOf } from "../../sources/stored_form.ts";
+import { namesOf } from "../../terminal/names.ts";
 import { openSource } from "../import/failure.ts";
-import { guessWarning, namesOf, sourceWarnings, yamlWarnings } from "./warnings.ts";
+import { guessWarning, sourceWarnings, yamlWarnings } from "./warnings.ts";
 
 /** A file or a folder that was read. */
 export interface Source {
@@ -27,7 +28,6 @@ export interface Source {
 }
 
 type Contents = Folder & { readonly warnings: readonly string[] };
-type IsExcluded = (name: string) => boolean;
 
 /**
  * Reads the whole source.
@@ -59,14 +59,6 @@ export async function readSource(
       return isExcluded(name) || withItsFolders(name).some((each) => unread.has(each));
     },
   };
-}
-
-/** Returns the test of names against patterns, which have the syntax of `.gitignore`. */
-function matcherOf(patterns: readonly string[]): IsExcluded {
-  // A pattern is no comment, and the rest of a key may begin with a slash or a full stop.
-  const rules = ignore({ ignoreCase: false, allowRelativePaths: true })
-    .add(patterns.map((pattern) => pattern.replace(/^#/, "\\#")));
-  return (name) => patterns.length > 0 && name !== "" && rules.ignores(name);
 }
 
 function entryOf(key: string, value: RawValue): PastEntry {

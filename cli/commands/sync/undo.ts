@@ -2,7 +2,7 @@
 
 import { type Client, KvError } from "@raftkv/client";
 import type { SyncPlan } from "./plan.ts";
-import { namesOf } from "./warnings.ts";
+import { namesOf } from "../../terminal/names.ts";
 import type { Synced } from "./write.ts";
 
 /** Returns the warning about such writes; null if there are none, or the undo cannot be planned. */

@@ -2,15 +2,12 @@
 
 import type { PastEntry, RawValue, RollbackChange } from "@raftkv/client";
 import { isHiddenFromPrograms } from "@raftkv/core/deno-kv";
+import { endsInSeparator } from "../../parse/deletion_flags.ts";
 import { counted } from "../../parse/units.ts";
 import { withItsFolders } from "../../sources/folder.ts";
 import { type Format, isYamlName } from "../../sources/pair.ts";
-import { printable, shortened } from "../../terminal/printable.ts";
+import { NAMES_SHOWN, namesOf } from "../../terminal/names.ts";
 import type { SyncPlan } from "./plan.ts";
-
-const NAMES_SHOWN = 10;
-/** A message cuts a name of this length. */
-const NAME_COLUMNS = 200;
 
 /** The file names that confirm a detected format. */
 const NAMES_OF_FORMATS: Partial<Record<Format, RegExp>> = {
@@ -20,17 +17,6 @@ const NAMES_OF_FORMATS: Partial<Record<Format, RegExp>> = {
   env: /\.env(?:\.|$)/i,
   properties: /\.properties$/i,
 };
-
-/** Returns the first names of a list in one line. */
-export function namesOf(names: readonly string[]): string {
-  const shown = names.slice(0, NAMES_SHOWN).map((name) => shortened(printable(name), NAME_COLUMNS));
-  return [...shown, ...names.length > NAMES_SHOWN ? ["…"] : []].join(", ");
-}
-
-/** Whether a prefix ends in a separator, so that `shop` does not also cover `shop-old/`. */
-export function endsInSeparator(prefix: string): boolean {
-  return /[/:.]$/.test(prefix);
-}
 
 /** Returns the warning about a detected format, unless the name of the file confirms it. */
 export function guessWarning(path: string, format: Format): string | undefined {

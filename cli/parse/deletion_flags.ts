@@ -1,0 +1,42 @@
+// The rules of `--delete` and `--max-delete`.
+
+import type { FlagValues } from "../command.ts";
+import { CommandFailure, UsageError } from "../failures.ts";
+import { counted } from "./units.ts";
+
+/** Whether a prefix ends in a separator, so that `shop` does not also cover `shop-old/`. */
+export function endsInSeparator(prefix: string): boolean {
+  return /[/:.]$/.test(prefix);
+}
+
+/**
+ * Whether the command line asks for deletions.
+ *
+ * @throws {UsageError} if its flags do not fit each other or the prefix
+ */
+export function asksToDelete(flags: FlagValues<"delete", "max-delete">, prefix: string): boolean {
+  const mayDelete = flags.has("delete");
+  // An unset variable of the shell must not mean the whole store.
+  if (mayDelete && !endsInSeparator(prefix)) {
+    throw new UsageError("Cannot use --delete: PREFIX must end in /, : or a full stop");
+  }
+  if (!mayDelete && flags.get("max-delete") !== undefined) {
+    throw new UsageError("Cannot use --max-delete without --delete");
+  }
+  return mayDelete;
+}
+
+/**
+ * Compares the deletions of a plan with `--max-delete`.
+ *
+ * @throws {CommandFailure} if there are more
+ */
+export function checkDeletions(
+  count: number,
+  { deletionsMax, unit }: { readonly deletionsMax: number; readonly unit: "key" | "file" },
+): void {
+  if (count <= deletionsMax) return;
+  const message = `Nothing was changed: The plan deletes ${counted(count, unit)}, and ` +
+    `--max-delete allows ${deletionsMax}`;
+  throw new CommandFailure(message, { code: "too_many_deletions" });
+}

@@ -1,0 +1,14 @@
+// A list of keys or files in a message.
+
+import { printable, shortened } from "./printable.ts";
+
+/** A message leaves out the names beyond this number. */
+export const NAMES_SHOWN = 10;
+/** A message cuts a name of this length. */
+const NAME_COLUMNS = 200;
+
+/** Returns the first names of a list in one line. */
+export function namesOf(names: readonly string[]): string {
+  const shown = names.slice(0, NAMES_SHOWN).map((name) => shortened(printable(name), NAME_COLUMNS));
+  return [...shown, ...names.length > NAMES_SHOWN ? ["…"] : []].join(", ");
+}
