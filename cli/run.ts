@@ -9,6 +9,7 @@ import {
   splitLine,
   splitTimeWarning,
 } from "./parse/arguments.ts";
+import { splitAtDashes } from "./parse/dashes.ts";
 import { ignoredAddressWarning } from "./parse/foreign_habits.ts";
 import type { Invocation, LeafCommand } from "./command.ts";
 import { COMMAND_NAMES, loadCommands } from "./commands.ts";
@@ -30,7 +31,7 @@ async function runLine(given: CliContext, args: readonly string[]): Promise<numb
   const streams = new Streams(given);
   const { context } = streams;
   // Before the line is parsed, because its errors are written as JSON, too.
-  const output = new Output(streams, { isJson: args.includes("--json") });
+  const output = new Output(streams, { isJson: splitAtDashes(args).before.includes("--json") });
   try {
     if (args === context.args) await checkRuntime(context, output);
     const translated = await translationOf(args);

@@ -16,6 +16,7 @@ import { closestString } from "@raftkv/core/closest-string/internal";
 import { parseDuration } from "@raftkv/core/duration/internal";
 import { closestCommand } from "./closest_command.ts";
 import { COMMON_FLAGS } from "./common_flags.ts";
+import { splitAtDashes } from "./dashes.ts";
 import { adviceOnCommand, adviceOnOption } from "./foreign_habits.ts";
 
 /** A command line, split into the name of the command and the rest. */
@@ -170,9 +171,8 @@ function endsTime(word: string): boolean {
 
 /** Whether the line has `--help` or `-h`, even if it is wrong otherwise. */
 export function asksForHelp(args: readonly string[]): boolean {
-  const end = args.indexOf("--");
-  const flags = end < 0 ? args : args.slice(0, end);
-  return flags.includes("--help") || flags.includes("-h");
+  const { before } = splitAtDashes(args);
+  return before.includes("--help") || before.includes("-h");
 }
 
 interface Parsed {

@@ -1,0 +1,9 @@
+// The `--` of a command line, after which no word is a flag.
+
+/** Splits a line at its first `--`. */
+export function splitAtDashes(
+  args: readonly string[],
+): Record<"before" | "after", readonly string[]> {
+  const end = args.includes("--") ? args.indexOf("--") : args.length;
+  return { before: args.slice(0, end), after: args.slice(end + 1) };
+}
