@@ -39,6 +39,11 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, LoadCommand>>>> = 
     sync: async () => (await import("./commands/sync.ts")).syncCommand,
     export: async () => (await import("./commands/export.ts")).exportCommand,
   },
+  "For a program in any language": {
+    pull: async () => (await import("./commands/pull.ts")).pullCommand,
+    run: async () => (await import("./commands/run.ts")).runCommand,
+    register: async () => (await import("./commands/register.ts")).registerCommand,
+  },
   "State and members of a cluster": {
     status: async () => (await import("./commands/status.ts")).statusCommand,
     health: async () => (await import("./commands/health.ts")).healthCommand,

@@ -81,6 +81,23 @@ export interface CliContext {
     options: { readonly env: Readonly<Record<string, string>>; readonly signal: AbortSignal },
   ): Promise<number>;
   /**
+   * Runs a program with the same standard streams until it ends, and passes SIGHUP, SIGINT and SIGTERM
+   * on to it. Without this method, `runProgram` runs it: every request to stop aborts its signal, and
+   * withheld variables are empty.
+   *
+   * @param program Its name and arguments.
+   * @param variables `defaults`: it gets those that are not set. `withheld`: it does not inherit these.
+   * @returns Its exit code; 128 plus the number of a signal that ended it.
+   * @throws {CommandFailure} if it cannot be started
+   */
+  superviseProgram?(
+    program: readonly string[],
+    variables: {
+      readonly defaults: Readonly<Record<string, string>>;
+      readonly withheld: readonly string[];
+    },
+  ): Promise<number>;
+  /**
    * Revokes permissions that a server never needs, if this process runs nothing else.
    *
    * @param needs `measuresDisk`: whether it asks for the free space of its disk.

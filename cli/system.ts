@@ -4,6 +4,7 @@ import { spawnerOf } from "./commands/cluster/child.ts";
 import { CommandFailure, reasonOf } from "./failures.ts";
 import { type CliContext, OutputClosed, type Sink, type StopReason } from "./context.ts";
 import { ignoresHangup, isDetached } from "./own_process.ts";
+import type { Variables } from "./supervise.ts";
 
 /**
  * Returns the environment of this process.
@@ -28,6 +29,7 @@ export function systemContext(script: string): CliContext {
     },
     onStop: stopperOf({ keepsRunning: ignoresHangup() ?? hasNoTerminalStream() }),
     runProgram,
+    superviseProgram,
     giveUpPermissions,
     spawnNode: spawnerOf(script),
   };
@@ -73,30 +75,78 @@ function giveUpPermissions({ measuresDisk = false } = {}): void {
 }
 
 async function runProgram(
-  [name = "", ...args]: readonly string[],
+  program: readonly string[],
   { env, signal }: {
     readonly env: Readonly<Record<string, string>>;
     readonly signal: AbortSignal;
   },
 ): Promise<number> {
-  let child: Deno.ChildProcess;
-  try {
-    child = new Deno.Command(name, { args, env }).spawn();
-  } catch (error) {
-    throw new CommandFailure(`Cannot run ${name}: ${reasonOf(error)}`, { code: "program_failed" });
-  }
-  const stop = () => {
-    try {
-      child.kill("SIGTERM");
-    } catch {
-      // It has ended already, for example by the same Ctrl-C.
-    }
-  };
+  const child = spawn(program, env);
+  const stop = () => send(child, "SIGTERM");
   signal.addEventListener("abort", stop, { once: true });
   if (signal.aborted) stop();
   const { code } = await child.status;
   signal.removeEventListener("abort", stop);
   return code;
+}
+
+async function superviseProgram(
+  program: readonly string[],
+  { defaults, withheld }: Variables,
+): Promise<number> {
+  const env = Object.fromEntries(Object.entries(defaults).filter(([name]) => !isSet(name)));
+  let child: Deno.ChildProcess | undefined;
+  const listeners = STOP_SIGNALS.map(([signal]) => {
+    // Windows gives Ctrl-C to every program of the console, and any signal that we send would kill.
+    const listener = () => child && Deno.build.os !== "windows" && send(child, signal);
+    Deno.addSignalListener(signal, listener);
+    return () => Deno.removeSignalListener(signal, listener);
+  });
+  listeners.push(closeDebuggers());
+  try {
+    child = withoutVariables(withheld, () => spawn(program, env));
+    return (await child.status).code;
+  } finally {
+    listeners.forEach((unlisten) => unlisten());
+  }
+}
+
+function isSet(name: string): boolean {
+  if (Deno.permissions.querySync({ name: "env", variable: name }).state === "granted") {
+    return Deno.env.has(name);
+  }
+  const message = `Cannot tell whether ${name} is set: Run Deno with --allow-env`;
+  throw new CommandFailure(message, { code: "program_failed" });
+}
+
+/** Unsets variables for a moment. A copy of all others would need the permission to read them. */
+function withoutVariables<T>(names: readonly string[], work: () => T): T {
+  const saved = names.map((name) => [name, Deno.env.get(name)] as const);
+  for (const name of names) Deno.env.delete(name);
+  try {
+    return work();
+  } finally {
+    for (const [name, value] of saved) if (value !== undefined) Deno.env.set(name, value);
+  }
+}
+
+function spawn(
+  [name = "", ...args]: readonly string[],
+  env: Readonly<Record<string, string>>,
+): Deno.ChildProcess {
+  try {
+    return new Deno.Command(name, { args, env }).spawn();
+  } catch (error) {
+    throw new CommandFailure(`Cannot run ${name}: ${reasonOf(error)}`, { code: "program_failed" });
+  }
+}
+
+function send(child: Deno.ChildProcess, signal: Deno.Signal): void {
+  try {
+    child.kill(signal);
+  } catch {
+    // It has ended already, for example by the same Ctrl-C.
+  }
 }
 
 const COLUMNS_DEFAULT = 80;

@@ -58,12 +58,14 @@ function catching(sink: Sink, onFailure: (error: unknown) => void): Sink {
 /** A spread would lose the methods of a class, and open standard input for every command. */
 function withSinks(context: CliContext, sinks: Streams["strict"]): CliContext {
   const { args, isInteractive, projectDirectory, denoVersion } = context;
+  const superviseProgram = context.superviseProgram?.bind(context);
   return {
     ...sinks,
     args,
     isInteractive,
     ...projectDirectory === undefined ? {} : { projectDirectory },
     ...denoVersion === undefined ? {} : { denoVersion },
+    ...superviseProgram === undefined ? {} : { superviseProgram },
     get stdin() {
       return context.stdin;
     },

@@ -22,7 +22,7 @@ const OF_NODES =
   /^raftkv (?:cluster|serve|member (?:add|replace|remove)|recover|snapshot restore)\b/;
 
 /** Lines that run until Ctrl-C. */
-const ENDLESS = /^raftkv (?:watch|proxy|lease keep-alive)\b/;
+const ENDLESS = /^raftkv (?:watch|proxy|lease keep-alive|pull .* --watch)\b/;
 /** Lines whose exit code says that nothing was found, which is true here. */
 const FINDS_NOTHING = /^raftkv (?:elect cron$|snapshot (?:list|remove) )/;
 
@@ -41,6 +41,8 @@ async function prepare(directory: string, cluster: Cluster): Promise<Record<stri
     "claim.json": '{"success": [{"put": {"key": "owner", "value": "me"}}]}',
     "backup.sh": "#!/bin/sh\nexit 0\n",
     "cron.sh": "#!/bin/sh\nexit 0\n",
+    "reload.sh": "#!/bin/sh\nexit 0\n",
+    "server": "#!/bin/sh\nexit 0\n",
     "backup.ndjson": '{"key": "imported", "value": 1}\n'.repeat(613),
   };
   await Deno.mkdir(`${directory}/config`, { recursive: true });

@@ -227,6 +227,14 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
     reads("export"),
     ({ directory }) => creates(`${directory}/copy`, `export --deno-kv ${directory}/copy`),
   ],
+  "pull": [({ directory }) => {
+    let hasRun = false;
+    const runProgram = () => Promise.resolve((hasRun = true) && 0);
+    const isMade = () => hasRun && existsSync(`${directory}/1`);
+    return { line: `pull a/ ${directory} -- reload`, given: { runProgram }, isMade };
+  }],
+  "run": [holds("run a/ --")],
+  "register": [holds("register b 2 --")],
   "status": [reads("status")],
   "health": [
     reads("health"),

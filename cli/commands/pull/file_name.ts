@@ -1,0 +1,38 @@
+// The names of keys that may be paths within a folder.
+
+import { withItsFolders } from "../../sources/folder.ts";
+import { sizeOfText } from "../../sources/stored_form.ts";
+
+/** The limit of the common file systems for one part of a path. */
+const PART_BYTES_MAX = 255;
+
+/** Separators, streams, endings that Windows drops, and short names, which may stand for a hidden one. */
+const WINDOWS_SPECIAL = /[\\:*?"<>|\p{Cc}]|[. ]$|~\d/u;
+const WINDOWS_DEVICE = /^(?:con|conin\$|conout\$|prn|aux|nul|(?:com|lpt)[\d¹²³]) *(?:\.|$)/i;
+
+/** Whether one part of a path is hidden. HFS+ ignores some invisible characters before the full stop. */
+export function isHidden(part: string): boolean {
+  return /^\p{Default_Ignorable_Code_Point}*\./u.test(part);
+}
+
+/** Returns the reason why a name, with slashes, cannot be that of a file; null if it can. */
+export function refusalOfName(name: string, os: string = Deno.build.os): string | null {
+  const parts = name.split("/");
+  if (parts.includes("")) return "its name has an empty part";
+  if (parts.includes("..")) return "its name would leave the folder";
+  if (parts.some(isHidden)) return "its name is hidden";
+  if (name.includes("\0")) return "its name has a NUL";
+  if (parts.some((part) => sizeOfText(part) > PART_BYTES_MAX)) return "its name is too long";
+  const isSpecial = (part: string) => WINDOWS_SPECIAL.test(part) || WINDOWS_DEVICE.test(part);
+  return os === "windows" && parts.some(isSpecial) ? "its name is special on Windows" : null;
+}
+
+/** Returns the form that names share if a file system may take them for one. */
+export function foldedName(name: string): string {
+  return name.toUpperCase().toLowerCase().normalize();
+}
+
+/** Returns `a` and `a/b` for `a/b/c`. */
+export function foldersOf(name: string): string[] {
+  return withItsFolders(name).slice(0, -1).map((folder) => folder.slice(0, -1));
+}

@@ -1,0 +1,204 @@
+// Compares the keys of one revision with a folder. It never looks through a link within the folder.
+
+import { join } from "node:path";
+import type { IsExcluded } from "../../sources/exclusion.ts";
+import { hasContent, type Wanted } from "./file_content.ts";
+import { foldedName, foldersOf, isHidden, refusalOfName } from "./file_name.ts";
+
+/** A folder, and the rules for its files. */
+export interface Target {
+  readonly folder: string;
+  readonly isExcluded: IsExcluded;
+  readonly mayDelete: boolean;
+  /** Whether its file system takes names that differ only in case for one. */
+  readonly ignoresCase: () => boolean;
+}
+
+/** A file to create or to replace. */
+export interface Write extends Wanted {
+  /** The file that it replaces; null if there is none. */
+  readonly old: Deno.FileInfo | null;
+  /** The deepest of its folders that exists; empty for the target itself. */
+  readonly nearestFolder: string;
+}
+
+/** The differences between a folder and a prefix. All names are paths in the folder, with slashes. */
+export interface PullPlan {
+  readonly writes: readonly Write[];
+  /** The regular files to delete. */
+  readonly deletions: readonly string[];
+  /** The files, and then the folders, that must go first, because a write needs their names. */
+  readonly obstacles: readonly string[];
+  readonly skipped: readonly { readonly name: string; readonly reason: string }[];
+  /** The number of keys that have a file afterwards. */
+  readonly fileCount: number;
+  /** The existing folders in which files of these keys are staged. */
+  readonly folders: ReadonlySet<string>;
+}
+
+/**
+ * Returns the plan for the keys of a prefix. It changes nothing.
+ *
+ * @throws {Error} if a folder cannot be read
+ */
+export function planPull(keys: readonly Wanted[], target: Target): PullPlan {
+  const skipped: { name: string; reason: string }[] = [];
+  const spellings = new Spellings(target);
+  const usable = keys.filter(({ name }) => !target.isExcluded(name)).filter(({ name }) => {
+    const reason = refusalOfName(name) ?? spellings.add(name);
+    if (reason !== null) skipped.push({ name, reason });
+    return reason === null;
+  });
+  const disk = new Disk(target);
+  const names = new Set(keys.map(({ name }) => name));
+  const deletions = new Set(
+    target.mayDelete
+      ? disk.listing.files.filter((name) => !names.has(name) && !spellings.isAlias(name))
+      : [],
+  );
+  const keyFolders = new Set(usable.flatMap(({ name }) => foldersOf(name)));
+  const writes: Write[] = [];
+  const obstacles = new Set<string>();
+  const folders = new Set([""]);
+  let fileCount = 0;
+  for (const wanted of usable) {
+    const { name } = wanted;
+    const place = disk.placeOf(name, deletions);
+    // Of the keys `a` and `a/b`, the one that the folder already shows wins, and otherwise `a/b`.
+    if ("reason" in place || place.old === null && keyFolders.has(name)) {
+      const reason = "reason" in place ? place.reason : "other keys need its name for a folder";
+      skipped.push({ name, reason });
+      continue;
+    }
+    const { old, nearestFolder } = place;
+    fileCount++;
+    folders.add(nearestFolder);
+    for (const obstacle of place.obstacles) obstacles.add(obstacle);
+    const path = join(target.folder, name);
+    const isEqual = old !== null && hasContent({ path, size: old.size }, wanted);
+    if (!isEqual) writes.push({ ...wanted, old, nearestFolder });
+  }
+  return {
+    writes,
+    deletions: fileCount === 0 ? [] : [...deletions],
+    obstacles: [...obstacles],
+    skipped,
+    fileCount,
+    folders,
+  };
+}
+
+/** The names of the keys and their folders, for a file system that may ignore case. */
+class Spellings {
+  /** The first spelling of each folded name. */
+  readonly #first = new Map<string, string>();
+  readonly #target: Target;
+  #ignoresCase: boolean | undefined;
+
+  constructor(target: Target) {
+    this.#target = target;
+  }
+
+  /** Adds a name, or returns the reason why it collides with an earlier one. */
+  add(name: string): string | null {
+    const paths = [...foldersOf(name), name];
+    if (paths.some((path) => this.isAlias(path))) {
+      return "the file system cannot tell its name from that of another key";
+    }
+    for (const path of paths) this.#first.set(foldedName(path), path);
+    return null;
+  }
+
+  /** Whether a name is another spelling of one that was added, and means the same file. */
+  isAlias(name: string): boolean {
+    const first = this.#first.get(foldedName(name)) ?? name;
+    return first !== name && (this.#ignoresCase ??= this.#target.ignoresCase());
+  }
+}
+
+/** The place of a key's file, or the reason why it has none. */
+type Place =
+  | { readonly reason: string }
+  | Pick<Write, "old" | "nearestFolder"> & Pick<PullPlan, "obstacles">;
+
+/** Everything in the target. */
+interface Listing {
+  /** The regular files that are neither hidden nor excluded. */
+  readonly files: string[];
+  /** The folders that were read, each after those in it. */
+  readonly folders: string[];
+  /** The rest, which no pull deletes. */
+  readonly others: string[];
+}
+
+/** The present content of the target. */
+class Disk {
+  readonly #target: Target;
+  readonly #found = new Map<string, Deno.FileInfo | null>();
+  #listing: Listing | undefined;
+
+  constructor(target: Target) {
+    this.#target = target;
+  }
+
+  get listing(): Listing {
+    return this.#listing ??= this.#list("", { files: [], folders: [], others: [] });
+  }
+
+  placeOf(name: string, deletions: ReadonlySet<string>): Place {
+    let nearestFolder = "";
+    for (const folder of foldersOf(name)) {
+      const found = this.#find(folder);
+      if (found === null) return { old: null, nearestFolder, obstacles: [] };
+      if (deletions.has(folder)) return { old: null, nearestFolder, obstacles: [folder] };
+      if (found.isSymlink) return { reason: "its path leads through a link" };
+      if (!found.isDirectory) return { reason: "a file has the name of its folder" };
+      nearestFolder = folder;
+    }
+    const old = this.#find(name);
+    if (old === null || old.isFile) return { old, nearestFolder, obstacles: [] };
+    if (old.isSymlink) return { reason: "its file is a link" };
+    if (!old.isDirectory) return { reason: "its file is no regular one" };
+    const obstacles = this.#target.mayDelete ? this.#emptied(name, deletions) : null;
+    if (obstacles === null) return { reason: "a folder has its name" };
+    return { old: null, nearestFolder, obstacles };
+  }
+
+  /** Returns the content of a folder and the folder itself, if the deletions leave no file in it; else null. */
+  #emptied(folder: string, deletions: ReadonlySet<string>): string[] | null {
+    const { files, folders, others } = this.listing;
+    const isWithin = (name: string) => name.startsWith(`${folder}/`);
+    const within = files.filter(isWithin);
+    const isEmptied = folders.includes(folder) && !others.some(isWithin) &&
+      within.every((name) => deletions.has(name));
+    return isEmptied ? [...within, ...folders.filter(isWithin), folder] : null;
+  }
+
+  #find(name: string): Deno.FileInfo | null {
+    if (!this.#found.has(name)) this.#found.set(name, lstatOrNull(join(this.#target.folder, name)));
+    return this.#found.get(name) ?? null;
+  }
+
+  #list(folder: string, listing: Listing): Listing {
+    const entries = [...Deno.readDirSync(join(this.#target.folder, folder))];
+    for (const entry of entries.sort((a, b) => a.name < b.name ? -1 : 1)) {
+      const name = folder === "" ? entry.name : `${folder}/${entry.name}`;
+      const isLeftOut = isHidden(entry.name) ||
+        this.#target.isExcluded(entry.isDirectory ? `${name}/` : name);
+      if (!isLeftOut && entry.isFile) listing.files.push(name);
+      else if (!isLeftOut && entry.isDirectory) this.#list(name, listing);
+      else listing.others.push(name);
+    }
+    listing.folders.push(folder);
+    return listing;
+  }
+}
+
+function lstatOrNull(path: string): Deno.FileInfo | null {
+  try {
+    return Deno.lstatSync(path);
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return null;
+    throw error;
+  }
+}

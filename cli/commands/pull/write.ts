@@ -1,0 +1,117 @@
+// Carries out the plan of a pull: first everything that is likely to fail, then the renames.
+
+import { rmSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { syncDirectory } from "@raftkv/storage";
+import { CommandFailure, reasonOf } from "../../failures.ts";
+import { EXIT } from "../../exit_code.ts";
+import { printable } from "../../terminal/printable.ts";
+import { contentOf } from "./file_content.ts";
+import { foldersOf } from "./file_name.ts";
+import type { OwnFiles } from "./own_files.ts";
+import type { PullPlan, Write } from "./plan.ts";
+
+/** The surroundings of a plan. */
+export interface WriteOptions {
+  readonly folder: string;
+  readonly own: OwnFiles;
+  /** Whether a command must run after the change. */
+  readonly hasCommand: boolean;
+  /** Ends the staging. It does not end the renames. */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Changes the files, and leaves no staged one behind.
+ *
+ * @throws {CommandFailure} with the exit code 3 if only some files may have changed
+ */
+export async function writePlan(plan: PullPlan, options: WriteOptions): Promise<void> {
+  const { folder, own, hasCommand, signal } = options;
+  const staged = new Map<string, string>();
+  const prepare = async (action: string, name: string, work: () => Promise<void>) => {
+    try {
+      signal.throwIfAborted();
+      await work();
+    } catch (error) {
+      const message = `Cannot ${action} "${join(folder, name)}": ${reasonOf(error)}`;
+      throw new CommandFailure(`${printable(message)}; nothing was changed`, { code: CODE });
+    }
+  };
+  try {
+    for (const write of plan.writes) {
+      const path = own.stagedPath(write.nearestFolder);
+      await prepare("write", write.name, () => stage(write, { path, staged }));
+    }
+    for (const parent of new Set([...plan.deletions, ...plan.obstacles].map(parentOf))) {
+      await prepare("delete in", parent, () => proveWritable(own.stagedPath(parent)));
+    }
+    await prepare("write in", "", async () => void (hasCommand && await own.markReload()));
+    await commit(plan, { folder, staged });
+  } finally {
+    for (const path of staged.values()) rmSync(path, { force: true });
+  }
+}
+
+const CODE = "file_not_writable";
+
+function parentOf(name: string): string {
+  return foldersOf(name).at(-1) ?? "";
+}
+
+async function stage(
+  write: Write,
+  { path, staged }: { readonly path: string; readonly staged: Map<string, string> },
+): Promise<void> {
+  const { old } = write;
+  // Until it has the owner and the group of the old file, nobody else may open it.
+  const mode = old === null ? 0o666 : 0o600;
+  using file = await Deno.open(path, { createNew: true, write: true, mode });
+  staged.set(write.name, path);
+  const content = contentOf(write);
+  for (let written = 0; written < content.length;) {
+    written += await file.write(content.subarray(written));
+  }
+  if (old !== null && Deno.build.os !== "windows") await copyAccess(old, path);
+  await file.sync();
+}
+
+/** Gives a file the mode of another, and its owner and group as far as this user may. */
+async function copyAccess({ uid, gid, mode }: Deno.FileInfo, path: string): Promise<void> {
+  const succeeds = (change: Promise<void>) => change.then(() => true, () => false);
+  const hasOwner = await succeeds(Deno.chown(path, uid, gid));
+  const hasGroup = hasOwner || await succeeds(Deno.chown(path, null, gid));
+  const bits = (mode ?? 0o600) & (hasOwner ? 0o7777 : 0o777);
+  if (!hasGroup && (bits >> 3 & 0o7) !== (bits & 0o7)) {
+    throw new Error("This user cannot keep its group");
+  }
+  await Deno.chmod(path, bits);
+}
+
+async function proveWritable(path: string): Promise<void> {
+  (await Deno.open(path, { createNew: true, write: true })).close();
+  await Deno.remove(path);
+}
+
+/** Changes all names in one synchronous step, which keeps the time with mixed revisions short. */
+async function commit(
+  { obstacles, deletions }: PullPlan,
+  { folder, staged }: { readonly folder: string; readonly staged: Map<string, string> },
+): Promise<void> {
+  const gone = new Set(obstacles);
+  const rest = deletions.filter((name) => !gone.has(name));
+  const changed = new Set(["", ...[...staged.keys(), ...rest].flatMap(foldersOf)]);
+  try {
+    for (const name of obstacles) Deno.removeSync(join(folder, name));
+    for (const [name, path] of staged) {
+      Deno.mkdirSync(dirname(join(folder, name)), { recursive: true });
+      Deno.renameSync(path, join(folder, name));
+      staged.delete(name);
+    }
+    for (const name of rest) Deno.removeSync(join(folder, name));
+    for (const name of changed) await syncDirectory(join(folder, name));
+  } catch (error) {
+    const message = `Cannot change all files: ${printable(reasonOf(error))}; some may have changed`;
+    throw new CommandFailure(message, { code: CODE, exitCode: EXIT.unknown });
+  }
+}

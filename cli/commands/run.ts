@@ -1,0 +1,91 @@
+// `raftkv run`: runs a program with the keys of a prefix as its variables.
+
+import type { RawValue } from "@raftkv/client";
+import { type Command, defineCommand, type Invocation } from "../command.ts";
+import { connectFor } from "../connect/connection.ts";
+import { UsageError } from "../failures.ts";
+import { programIn } from "../parse/program_line.ts";
+import { counted } from "../parse/units.ts";
+import { supervise } from "../supervise.ts";
+import { namesOf } from "../terminal/names.ts";
+
+/** The variables with which a program could sign in. A certificate may be bound to a token. */
+const CREDENTIALS: readonly string[] = [
+  "RAFTKV_TOKEN",
+  "RAFTKV_ACCESS_TOKEN",
+  "RAFTKV_TOKEN_FILE",
+  "RAFTKV_ROOT_TOKEN_FILE",
+  "RAFTKV_CLIENT_CERT",
+  "RAFTKV_CLIENT_KEY",
+];
+
+/** Starts a program with settings from the store. */
+export const runCommand: Command = defineCommand({
+  name: "run",
+  summary: "Run a program with the keys of a prefix as variables",
+  usage: "PREFIX -- PROGRAM ARGUMENTS",
+  arity: [2, Infinity],
+  details: [
+    "Reads PREFIX once, at one revision, and starts PROGRAM without a shell. Each key is a " +
+    "variable, named by its rest after PREFIX. A variable that is already set wins. A key that " +
+    "cannot be a variable is skipped with a note.",
+    "Whoever may write PREFIX controls PROGRAM, through variables such as LD_PRELOAD. The " +
+    "variables with the token or the client certificate of raftkv are not passed on.",
+    "SIGHUP, SIGINT and SIGTERM go to PROGRAM, and the exit code is that of PROGRAM. If no node " +
+    "responds within --timeout, the command fails, and starts nothing.",
+  ],
+  examples: [
+    { line: "raftkv run shop/env/ -- ./server", meaning: "Pass shop/env/PORT as PORT" },
+  ],
+  job: "change",
+  run,
+});
+
+async function run(invocation: Invocation, prefix: string): Promise<number> {
+  const program = programIn(invocation, ["PREFIX"]);
+  // An unset variable of the shell must not mean the whole store.
+  if (prefix === "") throw new UsageError("Cannot use an empty PREFIX");
+  const defaults = await readVariables(invocation, prefix);
+  return await supervise(invocation.context, program, { defaults, withheld: CREDENTIALS });
+}
+
+async function readVariables(
+  invocation: Invocation,
+  prefix: string,
+): Promise<Record<string, string>> {
+  await using client = connectFor(invocation);
+  const entries = await Array.fromAsync(client.list({ prefix, pageSize: 1_000 }));
+  if (entries.length === 0) await invocation.output.note(`${namesOf([prefix])} has no keys`);
+  const all = entries.map(({ key, raw }) => ({
+    key,
+    name: key.slice(prefix.length),
+    text: textOf(raw),
+  }));
+  const byRefusal = Map.groupBy(all, refusalOf);
+  for (const [reason, skipped] of byRefusal) {
+    if (reason === null) continue;
+    const keys = namesOf(skipped.map(({ key }) => key));
+    await invocation.output.note(`skipped ${counted(skipped.length, "key")} ${reason}: ${keys}`);
+  }
+  return Object.fromEntries(byRefusal.get(null)?.map(({ name, text }) => [name, text!]) ?? []);
+}
+
+/** Returns the reason why a key is no variable; null if it is one. */
+function refusalOf({ name, text }: { name: string; text: string | null }): string | null {
+  if (!/^[A-Za-z_]\w*$/.test(name)) return "whose name cannot be that of a variable";
+  // Windows ignores the case of names.
+  if (CREDENTIALS.includes(name.toUpperCase()) || /^RAFTKV_.*TOKEN/i.test(name)) {
+    return "named like a credential of raftkv";
+  }
+  return text === null ? "whose value has a NUL, or is not UTF-8" : null;
+}
+
+/** Returns a value as `get --raw` prints it; null if no variable can hold it. */
+function textOf({ bytes }: RawValue): string | null {
+  if (bytes.includes(0)) return null;
+  try {
+    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,29 @@
+// Runs a program in the place of this one, as far as the context can.
+
+import type { CliContext } from "./context.ts";
+import { stopSignal } from "./stop_signal.ts";
+
+/** The differences between the variables of a program and those of this process. */
+export type Variables = Parameters<NonNullable<CliContext["superviseProgram"]>>[1];
+
+/**
+ * Runs a program until it ends, and returns its exit code. Requests to stop go to the program.
+ *
+ * @throws {CommandFailure} if it cannot be started
+ */
+export async function supervise(
+  context: CliContext,
+  program: readonly string[],
+  { defaults = {}, withheld = [] }: Partial<Variables> = {},
+): Promise<number> {
+  if (context.superviseProgram !== undefined) {
+    return await context.superviseProgram(program, { defaults, withheld });
+  }
+  const isSet = (name: string) => context.env(name) !== undefined;
+  const env = Object.fromEntries([
+    ...Object.entries(defaults).filter(([name]) => !isSet(name)),
+    ...withheld.filter(isSet).map((name) => [name, ""]),
+  ]);
+  using stop = stopSignal(context);
+  return await context.runProgram(program, { env, signal: stop.signal });
+}

@@ -1,0 +1,79 @@
+// The files that a pull must not write or delete.
+
+import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
+import { RawValue } from "@raftkv/client";
+import { refusalOfName } from "../../../../cli/commands/pull/file_name.ts";
+import { planPull } from "../../../../cli/commands/pull/plan.ts";
+import { withNode } from "../../in_process_node.ts";
+import { folderOf } from "../sync/sources.ts";
+import { filesIn, putAll } from "./folders.ts";
+
+Deno.test("no key writes outside the folder, through a link or into a hidden path", () =>
+  withNode(async ({ command, kv }) => {
+    using site = folderOf({ "outside/file": "safe", "in/.git/config": "safe", "in/dir/x": "safe" });
+    Deno.symlinkSync("../outside", `${site.path}/in/linked`);
+    Deno.symlinkSync("../outside/file", `${site.path}/in/link`);
+    Deno.symlinkSync("../outside/new", `${site.path}/in/dangling`);
+    const before = filesIn(site.path);
+    const bad = [
+      ...["../outside/file", "a/../../outside/file", `${site.path}/outside/file`],
+      ...["", "a//b", "end/", "./dot", ".git/config", "a/.hidden", "\u200c.git/config"],
+      ...["linked/file", "linked/new/file", "link", "dangling"],
+      ...["nul\0", "é".repeat(128), "dir", "dir/x/below", "both"],
+    ];
+    await putAll(
+      kv,
+      Object.fromEntries([...bad, "good", "both/good"].map((name) => [name, "new"])),
+    );
+    const { code, stdout } = await command(`pull p/ ${site.path}/in --json`);
+    const { skipped } = JSON.parse(stdout) as { skipped: { name: string }[] };
+    assertEquals([code, skipped.map(({ name }) => name).sort()], [1, bad.sort()]);
+    assertEquals(filesIn(site.path), { ...before, "in/good": "new", "in/both/good": "new" });
+    const { stderr } = await command(`pull p/ ${site.path}/in`);
+    assertMatch(stderr, /skipped, because its file is a link: p\/dangling, p\/link\n/);
+  }));
+
+Deno.test("only --delete removes files, and only regular ones that are not left out", () =>
+  withNode(async ({ command, kv }) => {
+    const spared = { "in/.env": "1", "in/.git/x": "1", "in/own/x": "1", "outside/file": "1" };
+    using site = folderOf({ ...spared, "in/old": "1", "in/sub/old": "1" });
+    Deno.symlinkSync("../outside", `${site.path}/in/linked`);
+    Deno.symlinkSync("../outside/file", `${site.path}/in/link`);
+    const before = filesIn(site.path);
+    const pull = async (flags: string) =>
+      (await command(`pull p/ ${site.path}/in --exclude own/ ${flags}`.trim())).code;
+
+    assertEquals([await pull("--delete"), filesIn(site.path)], [1, before], "no keys");
+    await putAll(kv, { "own/x": "2" });
+    assertEquals([await pull("--delete"), filesIn(site.path)], [1, before], "only excluded keys");
+    await putAll(kv, { new: "2" });
+    assertEquals([await pull("--delete --max-delete 1"), filesIn(site.path)], [1, before]);
+    assertEquals([await pull(""), filesIn(site.path)], [0, { ...before, "in/new": "2" }]);
+    assertEquals(await pull("--delete --max-delete 2"), 0);
+    const links = { "in/link": "->", "in/linked": "->" };
+    assertEquals(filesIn(site.path), { ...spared, ...links, "in/new": "2" });
+  }));
+
+Deno.test("with --delete a file becomes a folder, and a folder a file unless something must stay", () =>
+  withNode(async ({ command, kv }) => {
+    using folder = folderOf({ "a": "1", "b/c/d": "1", "kept/.hidden": "1" });
+    await putAll(kv, { "a/x": "2", "b": "2", "kept": "2" });
+    assertEquals((await command(`pull p/ ${folder.path} --delete`)).code, 1);
+    assertEquals(filesIn(folder.path), { "a/x": "2", "b": "2", "kept/.hidden": "1" });
+  }));
+
+Deno.test("where case is ignored, two keys never share a file, and a key's file is not deleted", () => {
+  using folder = folderOf({ readme: "1", old: "1" });
+  const keys = ["A/x", "README", "a/y", "caf\u00e9", "cafe\u0301"]
+    .map((name) => ({ name, raw: new RawValue('"1"') }));
+  const target = { folder: folder.path, isExcluded: () => false, mayDelete: true };
+  const { skipped, deletions } = planPull(keys, { ...target, ignoresCase: () => true });
+  assertEquals([skipped.map(({ name }) => name), deletions], [["a/y", "cafe\u0301"], ["old"]]);
+});
+
+Deno.test("names that are special on Windows are refused only there", () => {
+  for (const name of ["a\\..\\..\\b", "c:x", "a/NUL.txt", "end.", "end ", "GIT~1/config"]) {
+    assertNotEquals(refusalOfName(name, "windows"), null, name);
+    assertEquals(refusalOfName(name, "linux"), null, name);
+  }
+});

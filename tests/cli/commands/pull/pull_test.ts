@@ -1,0 +1,107 @@
+// A single pull: the contents of its files, and its command.
+
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { rawJson } from "@raftkv/client";
+import { withNode } from "../../in_process_node.ts";
+import { folderOf } from "../sync/sources.ts";
+import { filesIn, putAll, Reloads } from "./folders.ts";
+
+Deno.test("a folder that went through sync and pull has no difference", () =>
+  withNode(async ({ command }) => {
+    const exact = {
+      "bom.txt": "\ufeffé\r\n",
+      "empty": "",
+      "looks-like-json": '{ "a": 1 }',
+      "a/b/back\\slash and\nline": "text",
+      "a/logo.png": Uint8Array.of(0x89, 0, 0xff),
+      "nul": "a\0b",
+      "README": "upper",
+      "readme": "lower",
+    };
+    using source = folderOf({
+      ...exact,
+      "long.json": '{\n  "id": 12345678901234567890, "x": 1.50\n}',
+      "text.JSON": '"hello"',
+    });
+    using target = folderOf({});
+    const copy = `${target.path}/new/folder`;
+    assertEquals((await command(`sync ${source.path} p/`)).code, 0);
+    assertEquals((await command(`pull p/ ${copy}`)).code, 0);
+    const { code, stdout } = await command(`sync ${copy} p/ --check --delete`);
+    assertEquals(code, 0, stdout);
+    for (const name of Object.keys(exact)) {
+      assertEquals(
+        Deno.readFileSync(`${copy}/${name}`),
+        Deno.readFileSync(`${source.path}/${name}`),
+      );
+    }
+    assertEquals(filesIn(copy)["long.json"], '{"id":12345678901234567890,"x":1.50}\n');
+    assertEquals(Object.keys(filesIn(copy)).sort(), Object.keys(filesIn(source.path)).sort());
+  }));
+
+Deno.test("values that sync would not have written get a file that stays equal", () =>
+  withNode(async ({ command, kv }) => {
+    using folder = folderOf({ "bytes.json": "{" });
+    await kv.put("p/size", rawJson("12345678901234567890"));
+    await kv.put("p/text.json", '{"a": 1}');
+    await kv.put("p/bytes.json", new TextEncoder().encode("{ }"));
+    const { stderr } = await command(`pull p/ ${folder.path}`);
+    assertMatch(stderr, /--value-json: p\/text\.json\n/);
+    assertEquals(filesIn(folder.path), {
+      "size": "12345678901234567890",
+      "text.json": '"{\\"a\\": 1}"\n',
+      "bytes.json": "{ }",
+    });
+    assertStringIncludes((await command(`pull p/ ${folder.path}`)).stdout, ": 0 written");
+  }));
+
+Deno.test("an equal file is not touched and causes no reload, and a changed one keeps its mode", () =>
+  withNode(async ({ command, kv }) => {
+    using folder = folderOf({ "app.json": '{\n  "a": 1\n}\n', "secret": "old" });
+    const statOf = (name: string) => Deno.statSync(`${folder.path}/${name}`);
+    Deno.chmodSync(`${folder.path}/secret`, 0o440);
+    const [json, secret] = [statOf("app.json"), statOf("secret")];
+    const reloads = new Reloads(folder.path);
+    await kv.put("p/app.json", { a: 1 });
+    await kv.put("p/secret", "old");
+    assertEquals((await command(`pull p/ ${folder.path} -- reload`, reloads)).code, 0);
+    assertEquals(reloads.seen, []);
+
+    const { revision } = await kv.put("p/secret", "new");
+    const { stdout } = await command(`pull p/ ${folder.path} --json -- reload`, reloads);
+    assertEquals(JSON.parse(stdout), { revision, written: ["secret"], deleted: [], skipped: [] });
+    assertEquals(reloads.seen, [{ "app.json": '{\n  "a": 1\n}\n', "secret": "new" }]);
+    assertEquals([statOf("app.json").ino, statOf("secret").mode], [json.ino, secret.mode]);
+    assert(statOf("secret").ino !== secret.ino, "it was renamed into place");
+  }));
+
+Deno.test("a reload that has not succeeded is run by the next pull, although nothing differs", () =>
+  withNode(async ({ command, kv }) => {
+    using folder = folderOf({});
+    const reloads = new Reloads(folder.path);
+    const pull = () => command(`pull p/ ${folder.path} -- reload --json`, reloads);
+    await putAll(kv, { a: "1" });
+    reloads.code = 7;
+    const { code, stderr } = await pull();
+    assertEquals([code, stderr], [1, "error: Cannot reload: reload has exited with 7\n"]);
+    reloads.code = 0;
+    assertEquals([(await pull()).code, (await pull()).code], [0, 0]);
+    assertEquals([reloads.seen.length, filesIn(folder.path)], [2, { a: "1" }]);
+  }));
+
+Deno.test("a wrong line of pull changes nothing", () =>
+  withNode(async ({ command, kv }) => {
+    using folder = folderOf({ old: "1" });
+    await putAll(kv, { a: "1" });
+    for (
+      const line of [
+        `p/ -- ${folder.path} -s reload`,
+        `p/ ${folder.path} reload`,
+        `p ${folder.path} --delete`,
+        ` ${folder.path}`,
+        `p/ ${folder.path} --max-delete 1`,
+        `p/ ${folder.path} --settle 1s`,
+      ]
+    ) assertEquals((await command(`pull ${line}`)).code, 2, line);
+    assertEquals(filesIn(folder.path), { old: "1" });
+  }));

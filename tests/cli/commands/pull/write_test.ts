@@ -1,0 +1,73 @@
+// The staging and the renames of a pull.
+
+import { assertEquals, assertRejects } from "@std/assert";
+import { RawValue } from "@raftkv/client";
+import { OwnFiles } from "../../../../cli/commands/pull/own_files.ts";
+import { planPull } from "../../../../cli/commands/pull/plan.ts";
+import { writePlan } from "../../../../cli/commands/pull/write.ts";
+import { withNode } from "../../in_process_node.ts";
+import { folderOf } from "../sync/sources.ts";
+import { filesIn, putAll } from "./folders.ts";
+
+/** Returns the arguments with which a folder gets exactly these files. */
+function planned(folder: string, names: readonly string[]) {
+  const keys = names.map((name) => ({ name, raw: new RawValue('"new"') }));
+  const target = { folder, isExcluded: () => false, mayDelete: true, ignoresCase: () => false };
+  const own = new OwnFiles({ folder, prefix: "p/" });
+  const stop = new AbortController();
+  const options = { folder, own, hasCommand: true, signal: stop.signal };
+  return { plan: planPull(keys, target), options, own, stop };
+}
+
+for (const [step, lost] of [["staging", "z"], ["the proof of a deletion", "y"]] as const) {
+  Deno.test(`a failure during ${step} changes nothing, and leaves nothing`, async () => {
+    using folder = folderOf({ "a": "old", "old": "old", "y/old": "old", "z/b": "old" });
+    const { plan, options } = planned(folder.path, ["a", "new/c", "z/b"]);
+    Deno.removeSync(`${folder.path}/${lost}`, { recursive: true });
+    const before = filesIn(folder.path);
+    await assertRejects(() => writePlan(plan, options), Error, "nothing was changed");
+    assertEquals(filesIn(folder.path), before);
+  });
+}
+
+Deno.test("a signal ends the staging", async () => {
+  using folder = folderOf({ a: "old", b: "old" });
+  const { plan, options, stop } = planned(folder.path, ["a", "b"]);
+  const writing = writePlan(plan, options);
+  stop.abort();
+  await assertRejects(() => writing, Error, "nothing was changed");
+  assertEquals(filesIn(folder.path), { a: "old", b: "old" });
+});
+
+Deno.test("a reload is recorded before the first rename, and no signal ends the renames", async () => {
+  using folder = folderOf({ a: "old", b: "old" });
+  for (const name of ["a", "b"]) Deno.chmodSync(`${folder.path}/${name}`, 0o640);
+  const { plan, options, own, stop } = planned(folder.path, ["a", "b"]);
+  let modes: number[] = [];
+  own.markReload = () => {
+    const files = filesIn(folder.path);
+    const staged = Object.keys(files).filter((name) => files[name] === "new");
+    modes = staged.map((name) => name.startsWith(".") ? modeOf(`${folder.path}/${name}`) : 0);
+    return Promise.resolve(stop.abort());
+  };
+  await writePlan(plan, options);
+  assertEquals([modes, filesIn(folder.path)], [[0o640, 0o640], { a: "new", b: "new" }]);
+});
+
+Deno.test("a pull removes the staged files of a killed one, but not those of another prefix", () =>
+  withNode(async ({ command, kv }) => {
+    using folder = folderOf({ "sub/a": "1" });
+    for (const prefix of ["p/", "other/"]) {
+      Deno.writeTextFileSync(
+        new OwnFiles({ folder: folder.path, prefix }).stagedPath("sub"),
+        prefix,
+      );
+    }
+    await putAll(kv, { "sub/a": "1" });
+    await command(`pull p/ ${folder.path}`);
+    assertEquals(Object.values(filesIn(folder.path)).sort(), ["1", "other/"]);
+  }));
+
+function modeOf(path: string): number {
+  return Deno.statSync(path).mode! & 0o777;
+}

@@ -1,0 +1,79 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import type { CliContext } from "@raftkv/cli";
+import { until } from "../../support/harness/until.ts";
+import { anyAborted } from "../../../cli/stop_signal.ts";
+import { withNode, withToken } from "../in_process_node.ts";
+import { LateNode, startCommand } from "../late_node.ts";
+
+/** A program that runs until it is asked to stop, and then exits with 42. */
+class Server {
+  isRunning = false;
+
+  readonly runProgram: CliContext["runProgram"] = async (_, { signal }) => {
+    this.isRunning = true;
+    await anyAborted(signal);
+    this.isRunning = false;
+    return 42;
+  };
+}
+
+Deno.test("register lists a program while it runs, and exits with its code", () =>
+  withNode(async ({ command, kv }) => {
+    const runProgram = async () => (await kv.get("s/a"))?.value as number;
+    const { code } = await command("register s/a 42 --value-json --timeout 60s -- server", {
+      runProgram,
+    });
+    assertEquals([code, await kv.get("s/a")], [42, null]);
+    const failed = await command("register s/a 1 -- missing");
+    assertEquals([failed.code, await kv.get("s/a")], [1, null]);
+  }));
+
+Deno.test("register without a program keeps the key until Ctrl-C", () =>
+  withNode(async ({ env, kv }) => {
+    await using command = startCommand("register s/a url --ttl 600", { env });
+    await until("the result", () => command.surroundings.stdout.text === "s/a is registered\n");
+    await kv.delete("s/a");
+    assertEquals((await until("the key", () => kv.get("s/a"))).value, "url");
+    command.surroundings.stop("interrupt");
+    assertEquals([await command.code, await kv.get("s/a")], [0, null]);
+  }));
+
+Deno.test("register starts nothing after a refusal, or if the line lacks its value", () =>
+  withToken({ read: ["s/"], write: [] }, async ({ command }) => {
+    let runs = 0;
+    const given = { runProgram: () => Promise.resolve(runs++) };
+    const { code, stderr } = await command("register s/a url --timeout 60s -- server", given);
+    assertMatch(stderr, /^error: /m);
+    const wrong = await command("register s/a -- server", given);
+    assertEquals([code, wrong.code, runs], [1, 2, 0]);
+  }));
+
+Deno.test("register starts its program while another has the key, and leaves that key alone", () =>
+  withNode(async ({ command, kv }) => {
+    await kv.put("s/a", "other");
+    const given = { runProgram: () => Promise.resolve(42) };
+    const { code, stderr } = await command("register s/a url --timeout 1h -- server", given);
+    assertMatch(stderr, /Somebody else has created it/);
+    assertEquals([code, (await kv.get("s/a"))?.value], [42, "other"]);
+  }));
+
+Deno.test("neither an outage nor a later refusal keeps a registered program from running", async () => {
+  await using node = new LateNode();
+  const { auth } = await node.start(node.site.closed);
+  await auth.putRole("api", { read: ["s/"], write: [] });
+  const { token } = await auth.createToken("api", { roles: ["api"] });
+  await node.stop();
+  const server = new Server();
+  await using command = startCommand("register s/a url --timeout 1h -- server", {
+    env: { ...node.env, RAFTKV_TOKEN: token },
+    runProgram: server.runProgram,
+  });
+  await until("the program", () => server.isRunning);
+  const kv = await node.start(node.site.closed);
+  await until("the refusal", () => /key is not registered/.test(command.surroundings.stderr.text));
+  await kv.auth.putRole("api", { read: ["s/"], write: ["s/"] });
+  await until("the key", () => kv.get("s/a"));
+  assertEquals(server.isRunning, true);
+  command.surroundings.stop("terminate");
+  assertEquals([await command.code, await kv.get("s/a")], [42, null]);
+});

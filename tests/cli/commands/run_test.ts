@@ -1,0 +1,44 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { rawJson } from "@raftkv/client";
+import { raftkv } from "../fake_surroundings.ts";
+import { withNode, withToken } from "../in_process_node.ts";
+
+Deno.test("run gives a program the keys that can be variables, and no token", () =>
+  withToken({ read: ["env/"], write: [] }, async ({ env, kv }) => {
+    const values = {
+      TEXT: "$HOME; *\n",
+      ID: rawJson("12345678901234567890"),
+      SET: "from the store",
+      EMPTY: "from the store",
+      RAFTKV_TOKEN: "a",
+      raftkv_token_file: "a",
+      "a=b": "a",
+      "sub/NAME": "a",
+      NUL: "a\0b",
+      BYTES: Uint8Array.of(0xff),
+    };
+    for (const [name, value] of Object.entries(values)) await kv.put(`env/${name}`, value);
+    let started: unknown;
+    const { code, stderr } = await raftkv(["run", "env/", "--", "app", "a b", "--json"], {
+      env: { ...env, SET: "own", EMPTY: "" },
+      runProgram: (program, { env }) => Promise.resolve((started = [program, env]) && 42),
+    });
+    assertEquals(code, 42);
+    assertEquals(started, [
+      ["app", "a b", "--json"],
+      { TEXT: "$HOME; *\n", ID: "12345678901234567890", RAFTKV_TOKEN: "" },
+    ]);
+    assertMatch(stderr, /skipped 2 keys whose name .*: env\/a=b, env\/sub\/NAME\n/);
+    assertMatch(stderr, /skipped 2 keys whose value .*: env\/BYTES, env\/NUL\n/);
+  }));
+
+Deno.test("run starts nothing without its prefix, and tells of one without keys", () =>
+  withNode(async ({ command }) => {
+    for (const line of ["run -- python app.py", "run env/ app", "run  -- app"]) {
+      assertEquals((await command(line)).code, 2, line);
+    }
+    const { code, stderr } = await command("run env/ -- app", {
+      runProgram: () => Promise.resolve(0),
+    });
+    assertEquals([code, stderr], [0, "note: env/ has no keys\n"]);
+  }));
