@@ -130,6 +130,11 @@ export const COMMANDS: readonly ExpectedCommand[] = [
       says: "task(args, { isGroupLeader: true })",
     },
   },
+  // It writes to /etc, and needs a running nginx.
+  {
+    begins: "raftkv pull shop/ /etc/shop --watch",
+    elsewhere: { file: "tests/process/any_program_test.ts", says: `"--watch", "--", ...reload` },
+  },
   // It runs this test.
   {
     begins: "deno task test",
