@@ -28,6 +28,7 @@ export const GROUPS: readonly Group[] = [
     pages: [
       "docs/guides/client.md",
       "docs/guides/configuration-from-git.md",
+      "docs/guides/any-language.md",
       "docs/guides/coordination.md",
       "docs/guides/deno-kv.md",
       "docs/guides/queues.md",
