@@ -21,6 +21,7 @@ export function refusalOfName(name: string, os: string = Deno.build.os): string 
   if (parts.includes("")) return "its name has an empty part";
   if (parts.includes("..")) return "its name would leave the folder";
   if (parts.some(isHidden)) return "its name is hidden";
+  if (!name.isWellFormed()) return "its name is not UTF-8";
   if (name.includes("\0")) return "its name has a NUL";
   if (parts.some((part) => sizeOfText(part) > PART_BYTES_MAX)) return "its name is too long";
   const isSpecial = (part: string) => WINDOWS_SPECIAL.test(part) || WINDOWS_DEVICE.test(part);

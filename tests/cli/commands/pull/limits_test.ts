@@ -77,3 +77,7 @@ Deno.test("names that are special on Windows are refused only there", () => {
     assertEquals(refusalOfName(name, "linux"), null, name);
   }
 });
+
+Deno.test("a key that is not UTF-8 has no file, since two of them could share one", () => {
+  assertEquals(refusalOfName("a\udc80"), "its name is not UTF-8");
+});
