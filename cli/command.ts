@@ -3,22 +3,8 @@
 import type { Output } from "./terminal/output.ts";
 import type { Job } from "./terminal/streams.ts";
 import type { CliContext } from "./context.ts";
+import type { Flag, OptionName, SwitchName } from "./flag.ts";
 import type { CommonFlag } from "./parse/common_flags.ts";
-
-/** A flag a command understands. */
-export interface Flag {
-  /** Its name without dashes. */
-  readonly name: string;
-  /** The name of its value in the help; a flag without one is a switch. */
-  readonly value?: string;
-  readonly summary: string;
-}
-
-/** The names of the switches among some flags. */
-export type SwitchName<F extends Flag> = Exclude<F, { readonly value: string }>["name"];
-
-/** The names of those flags that take a value. */
-export type OptionName<F extends Flag> = Extract<F, { readonly value: string }>["name"];
 
 /** The name of a flag with a value that every command has. */
 export type CommonOption = OptionName<CommonFlag>;

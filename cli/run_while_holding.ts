@@ -1,7 +1,8 @@
 // Holds a lock or a leadership while a program runs, or until Ctrl-C.
 
 import { type Claim, ClaimLostError, type ClaimOptions, type Kv, KvError } from "@raftkv/client";
-import type { Flag, Invocation } from "./command.ts";
+import type { Invocation } from "./command.ts";
+import type { Flag } from "./flag.ts";
 import { connectFor, outageNotes } from "./connect/connection.ts";
 import { durationMsIn, secondsIn } from "./parse/units.ts";
 import { EXIT } from "./exit_code.ts";

@@ -1,6 +1,7 @@
 // `raftkv member`: lists and changes the members.
 
-import { type Command, defineCommand, type Flag } from "../command.ts";
+import { type Command, defineCommand } from "../command.ts";
+import type { Flag } from "../flag.ts";
 import { add, list, move, promote, remove, replace } from "./member/subcommands.ts";
 
 const WAIT = {

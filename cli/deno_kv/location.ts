@@ -1,6 +1,6 @@
 // Recognizes databases of Deno KV on a command line.
 
-import type { Flag } from "../command.ts";
+import type { Flag } from "../flag.ts";
 
 /** The flag that names the cluster's side of a move. */
 export const DATABASE_FLAG = {

@@ -1,6 +1,7 @@
 // Recognizes a running etcd on a command line.
 
-import type { Flag, Invocation, OptionName } from "../command.ts";
+import type { Invocation } from "../command.ts";
+import type { Flag, OptionName } from "../flag.ts";
 import { DirectConnections } from "../connect/client_transport.ts";
 import { timeoutMsOf } from "../connect/connection.ts";
 

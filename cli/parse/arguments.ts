@@ -3,13 +3,13 @@
 import { parseArgs } from "@std/cli/parse-args";
 import {
   type Command,
-  type Flag,
   flagsOf,
   type FlagValues,
   type LeafCommand,
   type NamedCommand,
   usageOf,
 } from "../command.ts";
+import type { Flag } from "../flag.ts";
 import { COMMAND_NAMES, loadCommand } from "../commands.ts";
 import { UsageError } from "../failures.ts";
 import { closestString } from "@raftkv/core/closest-string/internal";

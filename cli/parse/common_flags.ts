@@ -1,6 +1,6 @@
 // The flags that may stand anywhere in a command line.
 
-import type { Flag } from "../command.ts";
+import type { Flag } from "../flag.ts";
 
 const FLAGS = [
   {

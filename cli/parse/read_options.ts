@@ -1,7 +1,8 @@
 // The flags of commands that read the store.
 
 import type { Client, ReadOptions } from "@raftkv/client";
-import type { Flag, FlagValues } from "../command.ts";
+import type { FlagValues } from "../command.ts";
+import type { Flag } from "../flag.ts";
 import { momentIn, revisionToRead } from "./moment.ts";
 
 /** Reads the store as it was at an earlier revision or time. */

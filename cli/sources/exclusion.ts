@@ -7,8 +7,9 @@ export type IsExcluded = (name: string) => boolean;
 
 /** Returns the test of names against patterns, which have the syntax of `.gitignore`. */
 export function matcherOf(patterns: readonly string[]): IsExcluded {
-  // A pattern is no comment, and the rest of a key may begin with a slash or a full stop.
+  // A pattern is no comment, and `./a` means `/a`.
+  // The rest of a key may begin with a slash or a full stop.
   const rules = ignore({ ignoreCase: false, allowRelativePaths: true })
-    .add(patterns.map((pattern) => pattern.replace(/^#/, "\\#")));
+    .add(patterns.map((pattern) => pattern.replace(/^#/, "\\#").replace(/^\.\//, "/")));
   return (name) => patterns.length > 0 && name !== "" && rules.ignores(name);
 }

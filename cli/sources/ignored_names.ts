@@ -3,7 +3,7 @@
 import { printableJson } from "@raftkv/core/api/printable";
 import type { Fields, Writer } from "./json_pairs.ts";
 
-/** What an object is read as. */
+/** The writer whose object it seems to be. */
 export type Reading = Writer | "etcd-response";
 
 /** The names that each program writes. */
@@ -15,7 +15,7 @@ const EXPORTED: Readonly<Record<Reading, RegExp>> = {
     /^(?:[Kk]ey|[Vv]alue|[Ff]lags|[Nn]amespace|[Pp]artition|Session|(?:Lock|Create|Modify)Index)$/,
 };
 
-/** What `get --json` and `list --json` add. Without `modRevision`, a `version` is a setting. */
+/** The names that `get --json` and `list --json` add. Without `modRevision`, a `version` is a setting. */
 const REVISIONS = /^(?:createRevision|modRevision|version|revision)$/;
 
 const NAMES_MAX = 5;

@@ -132,7 +132,7 @@ function pairOfLine(text: string, { writer, line }: { writer: Writer; line: numb
   }
 }
 
-/** What the first line says about an input with one object a line. */
+/** The facts that the first line tells about an input with one object a line. */
 interface Lines extends Pick<Pairs, "warning"> {
   readonly writer: Writer;
 }

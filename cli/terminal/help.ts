@@ -1,14 +1,8 @@
 // Help texts, made from the descriptions of the commands.
 
 import { COMMON_FLAGS } from "../parse/common_flags.ts";
-import {
-  type Command,
-  examplesOf,
-  type Flag,
-  flagsOf,
-  type NamedCommand,
-  usageOf,
-} from "../command.ts";
+import { type Command, examplesOf, flagsOf, type NamedCommand, usageOf } from "../command.ts";
+import type { Flag } from "../flag.ts";
 import { loadCommandGroups } from "../commands.ts";
 import type { Sink } from "../context.ts";
 

@@ -39,7 +39,7 @@ export class AccessToken {
   readonly #timers: Timers;
   #asking: Promise<void> | undefined;
   #askedMs = -Infinity;
-  /** Why the last call has brought no token, as the end of a message. */
+  /** The reason why the last call has brought no token, as the end of a message. */
   #trouble = "";
   #cancelPause = () => {};
 

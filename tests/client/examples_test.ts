@@ -30,8 +30,6 @@ async function run(example: string): Promise<void> {
     txn: kv.txn(),
     ports: kv.collection("ports/", z.int()),
     lease: example.includes("lease: Lease") && await kv.adoptLease("42"),
-    config: example.includes("config: Mirror") && await kv.mirror("db/"),
-    registration: example.includes(": Registration") && await kv.register("example", 1),
     lock: example.includes("lock: Claim") && await kv.lock("example"),
   };
   const code = example.replaceAll(/^(?:import|declare) .*/gm, "").replace("console.log", "return");

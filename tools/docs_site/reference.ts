@@ -14,7 +14,8 @@ import {
 } from "@raftkv/core/api";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { NODE_SETTINGS, variableOf } from "@raftkv/server";
-import { type Flag, flagsOf, usageOf, walk } from "../../cli/command.ts";
+import { flagsOf, usageOf, walk } from "../../cli/command.ts";
+import type { Flag } from "../../cli/flag.ts";
 import { loadCommands } from "../../cli/commands.ts";
 import { COMMON_FLAGS } from "../../cli/parse/common_flags.ts";
 import { clientMethodLists } from "./client_methods.ts";

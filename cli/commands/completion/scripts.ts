@@ -1,7 +1,8 @@
 // Generates completion scripts from the tree of commands. Each script follows the typed words down
 // the tree, skipping flags and their values, and offers what the command at that place accepts.
 
-import { type Command, type Flag, flagsOf, walk } from "../../command.ts";
+import { type Command, flagsOf, walk } from "../../command.ts";
+import type { Flag } from "../../flag.ts";
 import { COMMON_FLAGS } from "../../parse/common_flags.ts";
 
 /** A place in the tree, and the words that may follow. */

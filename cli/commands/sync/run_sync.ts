@@ -11,10 +11,9 @@ import { counted, countIn } from "../../parse/units.ts";
 import { canAnswer, confirm } from "../../terminal/confirm.ts";
 import { forecastOf } from "./forecast.ts";
 import { partsOf, planSync, type SyncGoal } from "./plan.ts";
-import { describeSkipped, showPlan } from "./show.ts";
+import { describeSkipped, extraWarnings, leftAloneOf, showPlan } from "./show.ts";
 import { readSource } from "./source.ts";
 import { undoWarning } from "./undo.ts";
-import { extraWarnings } from "./warnings.ts";
 import { SyncWriter } from "./write.ts";
 
 type SyncInvocation = Invocation<
@@ -36,7 +35,7 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
   const isDry = flags.has("dry-run") || flags.has("check");
   const warnings = [
     ...goal.source.warnings,
-    ...extraWarnings(plan),
+    ...extraWarnings(invocation, plan),
     isDry ? forecast?.refusal?.reason : null,
     ...forecast?.warnings ?? [],
   ].filter((warning) => typeof warning === "string");
@@ -61,18 +60,19 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
   const writer = new SyncWriter(invocation, { client, plan });
   const synced = await writer.write(phases);
   const { written, to, until, hasCoauthor, last } = synced;
-  for (const late of [...extraWarnings(last), await undoWarning(client, { plan, synced })]) {
+  for (
+    const late of [...extraWarnings(invocation, last), await undoWarning(client, { plan, synced })]
+  ) {
     if (late === null || warnings.includes(late)) continue;
     warnings.push(late);
     await output.note(late);
   }
-  const leftAlone = { skipped: last.skipped, extra: last.extra.length };
   await reportChange(invocation, {
     check,
     measured,
     rollbacks: [{ prefix: goal.source.prefix, to, until }],
     isOffered: !hasCoauthor,
-    json: { ...shown, ...leftAlone, warnings, written, revision: until },
+    json: { ...shown, ...leftAloneOf(last), warnings, written, revision: until },
     text: [
       ...last.skipped.slice(plan.skipped.length).map(describeSkipped),
       `changed ${counted(written, "key")} ${plan.isAtomic ? "at" : "up to"} revision ${until}`,

@@ -3,6 +3,9 @@
 import { type Client, type RawValue, type RollbackChange, SKIP_REASONS } from "@raftkv/client";
 import type { Invocation } from "../../command.ts";
 import type { Sink } from "../../context.ts";
+import { endsInSeparator } from "../../parse/deletion_flags.ts";
+import { counted } from "../../parse/units.ts";
+import { namesOf } from "../../terminal/names.ts";
 import { changedLinesOf } from "../../terminal/changed_lines.ts";
 import { differenceLines } from "../../terminal/difference.ts";
 import { printableKey } from "../../terminal/printable.ts";
@@ -22,7 +25,7 @@ export async function showPlan(
   { output, context, flags }: Invocation<"show-values">,
   { client, plan }: { readonly client: Client; readonly plan: SyncPlan },
 ): Promise<object> {
-  const { source: { prefix }, changes, skipped, extra, isAtomic, revision } = plan;
+  const { source: { prefix }, changes, skipped, isAtomic, revision } = plan;
   const old = flags.has("show-values") ? await oldValuesOf(client, plan) : null;
   const shown = changes.map(({ key, kind, past }): Shown => (
     { key, kind, before: old?.get(key), after: old === null ? undefined : past?.raw }
@@ -31,7 +34,7 @@ export async function showPlan(
     const listed = shown.map(({ key, kind, before, after }) => (
       { key, kind, before: before && jsonOf(before), after: after && jsonOf(after) }
     ));
-    return { changes: listed, skipped, extra: extra.length, atomic: isAtomic, revision };
+    return { changes: listed, ...leftAloneOf(plan), atomic: isAtomic, revision };
   }
   const count = (kind: RollbackChange["kind"]) => changes.filter((one) => one.kind === kind).length;
   await output.write([
@@ -71,4 +74,23 @@ async function oldValuesOf(client: Client, plan: SyncPlan): Promise<Map<string, 
     if (keys.has(key)) values.set(key, raw);
   }
   return values;
+}
+
+/** Returns the warnings about the keys that the source lacks, and that stay without `--delete`. */
+export function extraWarnings(
+  { output }: Invocation,
+  { source, extra, foreign }: SyncPlan,
+): string[] {
+  // Without a separator, --delete is refused, and the other keys may be anybody's.
+  if (!endsInSeparator(source.prefix)) return [];
+  return Object.entries({ delete: extra, skip: foreign }).flatMap(([fate, keys]) => {
+    const warning = `the source lacks ${counted(keys.length, "key")}, which --delete would ${fate}`;
+    // JSON has a field with all of the names.
+    return keys.length === 0 ? [] : output.isJson ? warning : `${warning}: ${namesOf(keys)}`;
+  });
+}
+
+/** Returns the fields of JSON about the keys that a plan leaves alone. */
+export function leftAloneOf({ skipped, extra, foreign }: SyncPlan): object {
+  return { skipped, extra: extra.length, extraKeys: [...extra, ...foreign] };
 }

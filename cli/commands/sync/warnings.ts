@@ -7,12 +7,12 @@ import { counted } from "../../parse/units.ts";
 import { withItsFolders } from "../../sources/folder.ts";
 import { type Format, isYamlName } from "../../sources/pair.ts";
 import { NAMES_SHOWN, namesOf } from "../../terminal/names.ts";
-import type { SyncPlan } from "./plan.ts";
 
 /** The file names that confirm a detected format. */
 const NAMES_OF_FORMATS: Partial<Record<Format, RegExp>> = {
   json: /\.json$/i,
-  raftkv: /\.(?:jsonl|ndjson)$/i,
+  // A pipe usually comes from an export.
+  raftkv: /^-$|\.(?:jsonl|ndjson)$/i,
   csv: /\.[ct]sv$/i,
   env: /\.env(?:\.|$)/i,
   properties: /\.properties$/i,
@@ -74,16 +74,4 @@ export function emptyFolderWarning(
   if (emptied.length === 0) return null;
   return "this deletes the keys of an empty folder, which may be a submodule that was not " +
     `checked out: ${namesOf(emptied)}`;
-}
-
-/** Returns the warnings about the keys that the source lacks, and that stay without `--delete`. */
-export function extraWarnings({ source, extra, foreign }: SyncPlan): string[] {
-  // Without a separator, --delete is refused, and the other keys may be anybody's.
-  if (!endsInSeparator(source.prefix)) return [];
-  const lacks = (keys: readonly string[], fate: string) =>
-    keys.length === 0
-      ? []
-      : `the source lacks ${counted(keys.length, "key")}, which --delete would ${fate}: ` +
-        namesOf(keys);
-  return [lacks(extra, "delete"), lacks(foreign, "skip")].flat();
 }

@@ -25,7 +25,9 @@ Deno.test("--exclude keeps names from being read, written and deleted", () =>
     for (const key of [...kept, "s//gone", "s/../gone", "s/X.LOCAL"]) await kv.put(key, "old");
     using folder = folderOf({ "top": "new", "db/top": "new", "state/a.json": "{", "b.local": "" });
     Deno.symlinkSync("..", `${folder.path}/common`);
-    const flags = ["*.local", "state/", "/top", "common", "#a"].map((each) => `--exclude ${each}`);
+    const flags = ["*.local", "state/", "/top", "./common", "#a"].map((each) =>
+      `--exclude ${each}`
+    );
     const { stderr } = await command(`sync ${folder.path} s/ --delete --yes ${flags.join(" ")}`);
     assertStringIncludes(stderr, ": b.local, common/, state/, top\n");
     assertEquals(await contentsOf(kv), {
