@@ -1,8 +1,8 @@
 // Sends a welcome mail for each new user, in the background. Start any number of workers:
 //
-//     deno run --allow-net --allow-env examples/background_jobs.ts work
-//     deno run --allow-net --allow-env examples/background_jobs.ts sign-up ada@example.com nobody
-//     deno run --allow-net --allow-env examples/background_jobs.ts status
+//     deno run --allow-net --allow-env --allow-read examples/background_jobs.ts work
+//     deno run --allow-net --allow-env --allow-read examples/background_jobs.ts sign-up ada@example.com nobody
+//     deno run --allow-net --allow-env --allow-read examples/background_jobs.ts status
 
 import { type KvDelivery, openKv } from "@raftkv/denokv";
 
@@ -10,8 +10,13 @@ interface Job {
   readonly address: string;
 }
 
-const endpoints = (Deno.env.get("RAFTKV_ENDPOINTS") ?? "http://localhost:8001").split(",");
-await using kv = await openKv({ endpoints, database: "jobs" });
+const tokenFile = Deno.env.get("RAFTKV_TOKEN_FILE");
+await using kv = await openKv({
+  database: "jobs",
+  endpoints: (Deno.env.get("RAFTKV_ENDPOINTS") ?? "http://localhost:8001").split(","),
+  token: tokenFile === undefined ? undefined : () => Deno.readTextFile(tokenFile),
+  onError: (error) => console.error(error.message),
+});
 const [command = "status", ...addresses] = Deno.args;
 
 if (command === "sign-up") await Promise.all(addresses.map(signUp));

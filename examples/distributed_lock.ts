@@ -12,8 +12,8 @@ try {
   await using lock = await kv.lock("invoices", { ttl: 10, timeoutMs: 30_000 });
   console.log(`held with token ${lock.token}`);
   await sendInvoices(lock.signal, lock.token);
-  // Rejects if the lock was lost meanwhile.
-  await lock.release();
+  // Unlike a plain release, this rejects if the lock was lost meanwhile.
+  await lock.release({ confirm: true });
   console.log("done");
 } catch (error) {
   if (!(error instanceof KvError)) throw error;

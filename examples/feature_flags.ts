@@ -1,11 +1,17 @@
-// Feature flags in a browser page that follow the store: the page's own `EventSource` goes on where
-// it was after a lost connection, because the ids of its events are revisions.
+// Feature flags in a browser page that follow the store. This server mirrors them, and sends all of
+// them at each change, so browsers need no access to the cluster and do not notice its outages.
 //
-//     deno run --allow-net --allow-env examples/feature_flags.ts
+//     deno run --allow-net --allow-env --allow-read examples/feature_flags.ts
 //     raftkv put flags/dark-mode on
 
-const node = Deno.env.get("RAFTKV_ENDPOINTS")?.split(",")[0] ?? "http://localhost:8001";
-const port = Number(Deno.env.get("PORT") ?? 8080);
+import { connect } from "@raftkv/client";
+
+const tokenFile = Deno.env.get("RAFTKV_TOKEN_FILE");
+await using kv = connect({
+  endpoints: (Deno.env.get("RAFTKV_ENDPOINTS") ?? "http://localhost:8001").split(","),
+  token: tokenFile === undefined ? undefined : () => Deno.readTextFile(tokenFile),
+  onError: (error) => console.error(error.message),
+});
 
 const PAGE = `<!doctype html>
 <html lang="en">
@@ -19,52 +25,60 @@ const PAGE = `<!doctype html>
 <h1>Feature flags</h1>
 <ul id="flags"></ul>
 <script type="module">
-  const flags = new Map();
-  const list = document.querySelector("#flags");
-  const name = (key) => key.slice("flags/".length);
-  const show = () => list.replaceChildren(...[...flags].map(([flag, value]) => {
-    const item = document.createElement("li");
-    item.textContent = flag + ": " + value;
-    return item;
-  }));
-  const { items, revision } = await (await fetch("/flags")).json();
-  for (const { key, value } of items) flags.set(name(key), value);
-  show();
-  const source = new EventSource("/events?revision=" + (revision + 1));
-  source.addEventListener("events", ({ data }) => {
-    for (const { type, kv, key } of JSON.parse(data).events) {
-      if (type === "put") flags.set(name(kv.key), kv.value);
-      else flags.delete(name(key));
-    }
-    show();
-  });
-  source.addEventListener("compacted", () => location.reload());
+  function follow() {
+    const source = new EventSource("/events");
+    source.onmessage = ({ data }) => {
+      const items = Object.entries(JSON.parse(data)).map(([flag, value]) =>
+        Object.assign(document.createElement("li"), { textContent: flag + ": " + value })
+      );
+      document.querySelector("#flags").replaceChildren(...items);
+    };
+    // By itself, an EventSource gives up after an error response, such as that of a proxy.
+    source.onerror = () => {
+      source.close();
+      setTimeout(follow, 1000);
+    };
+  }
+  follow();
 </script>`;
 
-const server = Deno.serve({ port, hostname: "127.0.0.1", onListen }, (request) => {
-  const { pathname, searchParams } = new URL(request.url);
-  switch (pathname) {
+const flags = await kv.mirror("flags/");
+Deno.addSignalListener("SIGTERM", () => flags.close());
+const pages = new Set<ReadableStreamDefaultController<Uint8Array>>();
+
+await using _server = Deno.serve({
+  hostname: "127.0.0.1",
+  port: Number(Deno.env.get("PORT") ?? 8080),
+  onListen: ({ port }) => console.log(`http://localhost:${port}`),
+}, (request) => {
+  switch (new URL(request.url).pathname) {
     case "/":
       return new Response(PAGE, { headers: { "content-type": "text/html; charset=utf-8" } });
-    case "/flags":
-      return fetch(`${node}/v1/kv?prefix=flags/&limit=1000`);
-    case "/events": {
-      const query = new URLSearchParams({ prefix: "flags/" });
-      const revision = searchParams.get("revision");
-      if (revision !== null) query.set("revision", revision);
-      const last = request.headers.get("last-event-id");
-      const headers = new Headers({ accept: "text/event-stream" });
-      if (last !== null) headers.set("last-event-id", last);
-      // This server sends the request to the node: browsers need no access to the cluster.
-      return fetch(`${node}/v1/watch?${query}`, { headers, signal: request.signal });
-    }
+    case "/events":
+      return new Response(subscribe(), { headers: { "content-type": "text/event-stream" } });
     default:
       return new Response("Not found", { status: 404 });
   }
 });
 
-function onListen({ port }: { readonly port: number }): void {
-  console.log(`http://localhost:${port}`);
+for await (const state of flags.states()) {
+  const event = encodeEvent(state);
+  for (const page of pages) page.enqueue(event);
+}
+for (const page of pages) page.close();
+
+function subscribe(): ReadableStream<Uint8Array> {
+  let page: ReadableStreamDefaultController<Uint8Array>;
+  return new ReadableStream({
+    start(controller) {
+      page = controller;
+      pages.add(page);
+      page.enqueue(encodeEvent(flags.state));
+    },
+    cancel: () => void pages.delete(page),
+  });
 }
 
-await server.finished;
+function encodeEvent(state: ReadonlyMap<string, unknown>): Uint8Array {
+  return new TextEncoder().encode(`data: ${JSON.stringify(Object.fromEntries(state))}\n\n`);
+}

@@ -33,4 +33,6 @@ const server = Deno.serve({
   port: Number(Deno.env.get("PORT") ?? 8080),
   onListen: ({ port }) => console.log(`http://localhost:${port}/store/ (admin, ${password})`),
 }, app.fetch);
+// The store closes first, since the server would wait for its watches.
+Deno.addSignalListener("SIGTERM", () => kv.close().then(() => server.shutdown()));
 await server.finished;

@@ -116,6 +116,46 @@ Deno.test("a cron job outlives an outage that is longer than its leadership", as
   await Deno.remove(directory, { recursive: true });
 });
 
+Deno.test("a daily job does not run again when its leader hands over", async () => {
+  await using stage = await Stage.open();
+  const start = (host: string) =>
+    stage.start("elected_cron", {
+      env: { HOST_NAME: host, EVERY_MS: "86400000", TTL_SECONDS: "600" },
+    });
+  let leader = start("one");
+  await said(leader, "one ran");
+  for (const host of ["two", "three"]) {
+    const next = start(host);
+    const queued = () => stage.kv.count({ prefix: "raftkv/elections/" });
+    await until(`${host} to wait`, async () => await queued() === 2);
+    leader.signal("SIGTERM");
+    assertEquals((await leader.ended).code, 0, leader.stderr);
+    await said(next, `${host} leads with`);
+    leader = next;
+  }
+  assertEquals((await stage.kv.get("cron/last-run"))?.version, 1);
+});
+
+Deno.test("a lock that is lost during the last step is no success", async () => {
+  await using stage = await Stage.open();
+  // Over HTTP, the proxy sees each write. It frees the lock before it passes on the last one.
+  await using proxy = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    async (asked) => {
+      const { pathname, search } = new URL(asked.url);
+      if (asked.headers.has("upgrade")) return new Response(null, { status: 404 });
+      if (pathname.endsWith("/members")) return new Response(null, { status: 404 });
+      if (decodeURIComponent(pathname + search).includes("invoices/3")) {
+        await stage.kv.deleteRange({ prefix: "raftkv/locks/" });
+      }
+      return await fetch(new Request(stage.kv.node.url + pathname + search, asked));
+    },
+  );
+  await using program = startAt(`http://127.0.0.1:${proxy.addr.port}`, "distributed_lock", {});
+  assertEquals((await program.ended).code, 1, program.stdout);
+  assertMatch(program.stdout, /sent invoice 3\n$/);
+});
+
 Deno.test("a lock is held around the work, and let go behind it", async () => {
   await using stage = await Stage.open();
   const program = stage.start("distributed_lock");
@@ -144,21 +184,18 @@ Deno.test("a limit is counted by all together", async () => {
   assertEquals(words, ["allowed", "allowed", "allowed", "refused"], second.stderr);
 });
 
-Deno.test("a page of feature flags is told of changes, and goes on by the id of the last one", async () => {
+Deno.test("a page of feature flags gets all flags at the start and after a change", async () => {
   await using stage = await Stage.open();
-  const { revision } = await stage.kv.put("flags/dark-mode", "on");
+  await stage.kv.put("flags/dark-mode", "on");
   const program = stage.start("feature_flags", { env: { PORT: "0" } });
   await said(program, "http://localhost:");
   const url = program.stdout.trim().replace("localhost", "127.0.0.1");
   assertMatch(await (await fetch(url)).text(), /EventSource/);
-  const { items } = await (await fetch(`${url}/flags`)).json();
-  assertEquals(items[0].value, "on");
-  const headers = { "last-event-id": `${revision - 1}` };
-  const response = await fetch(`${url}/events`, { headers });
+  const response = await fetch(`${url}/events`);
   const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
-  let text = "";
-  while (!text.includes("dark-mode")) text += (await reader.read()).value ?? "";
-  assert(text.includes(`id: ${revision}\n`));
+  assertEquals((await reader.read()).value, 'data: {"dark-mode":"on"}\n\n');
+  await stage.kv.put("flags/beta", true);
+  assertEquals((await reader.read()).value, 'data: {"beta":true,"dark-mode":"on"}\n\n');
   await reader.cancel();
 });
 
@@ -167,7 +204,9 @@ needs("chromium").test(
   async () => {
     await using stage = await Stage.open();
     await stage.kv.put("flags/dark-mode", "on");
-    const program = stage.start("feature_flags", { env: { PORT: "0" } });
+    using ports = new Ports();
+    const env = { PORT: `${ports.numbers[0]}` };
+    const program = stage.start("feature_flags", { env });
     await said(program, "http://localhost:");
     const url = program.stdout.trim().replace("localhost", "127.0.0.1");
     await using page = await BrowserPage.open(url);
@@ -175,7 +214,9 @@ needs("chromium").test(
       until(`${text} to be shown`, async () => await page.textOf("#flags") === text);
     await shown("dark-mode: on");
     await stage.kv.put("flags/beta", true);
-    await shown("dark-mode: on\nbeta: true");
+    await shown("beta: true\ndark-mode: on");
+    await program.kill();
+    stage.start("feature_flags", { env });
     await stage.kv.delete("flags/dark-mode");
     await shown("beta: true");
   },
