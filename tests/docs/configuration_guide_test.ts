@@ -33,5 +33,5 @@ needs("bash").test("a program reloads after a sync and after its rollback", asyn
     return done === steps.length;
   });
   assertEquals(code, 0);
-  assertEquals(/pageSize: 50 \},\s+.shop\/banner/.exec(stdout), null, "It saw half of a change");
+  assertEquals(/pageSize: 50 \},\s+.banner/.exec(stdout), null, "It saw half of a change");
 });

@@ -78,7 +78,7 @@ function runProgram(stage: DocumentsStage, block: Block): Promise<void> {
     stage,
     run: (enough) =>
       language === "python" || language === "go"
-        ? stage.script(text, RUNNERS[language])
+        ? stage.script(text, RUNNERS[language], enough)
         : stage.program(text, document, enough),
   });
 }

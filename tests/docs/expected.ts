@@ -10,7 +10,7 @@ export interface ExpectedProgram {
   readonly has: string;
   /** Its whole output, until it is ended if it runs forever; nothing by default. */
   readonly prints?: RegExp;
-  /** A key that it writes. */
+  /** A key that it writes, or the prefix of one. */
   readonly leaves?: string;
   /** Whether it runs forever: it is ended once it meets the other expectations. */
   readonly isEndless?: true;
@@ -18,7 +18,7 @@ export interface ExpectedProgram {
 
 /** Programs with visible effects. */
 export const PROGRAMS: readonly ExpectedProgram[] = [
-  { document: "README.md", has: "lock.token", prints: /^postgres\.internal\n\d+\n$/ },
+  { document: "README.md", has: "lock.token", prints: /^postgres\.internal\n\d+\n20\n$/ },
   { document: "docs/index.md", has: 'kv.get("db.host")', prints: /^postgres\.internal\n$/ },
   {
     document: "docs/guides/client.md",
@@ -28,16 +28,17 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
   { document: "docs/guides/embedding.md", has: 'kv.get("name")', prints: /^RaftKV\n$/ },
   { document: "docs/guides/embedding.md", has: "store.node.url", prints: /^Ada\n$/ },
   { document: "docs/guides/client.md", has: "kv.update(", leaves: "pool" },
+  { document: "docs/guides/client.md", has: "kv.mirror(", prints: /^10\n$/ },
   {
     document: "docs/guides/client.md",
-    has: "config.clear()",
-    prints: /^\d+ Map\(1\) \{ ["']config\/version["'] => 4 \}\n$/,
+    has: "kv.watch(",
+    prints: /^reset config\/version\n$/,
     isEndless: true,
   },
   {
     document: "docs/guides/configuration-from-git.md",
-    has: "kv.watch(",
-    prints: /^\{ ["']shop\/banner\.txt["']: ["']Welcome["'] \}\n$/,
+    has: "kv.mirror(",
+    prints: /^\{ ["']banner\.txt["']: ["']Welcome["'] \}\n$/,
     isEndless: true,
   },
   { document: "docs/guides/client.md", has: "tenants.put(", leaves: "tenants/acme" },
@@ -55,7 +56,24 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
   {
     document: "docs/guides/coordination.md",
     has: "kv.elect(",
-    leaves: "cron/last-run",
+    leaves: "scheduler/last-tick",
+    isEndless: true,
+  },
+  {
+    document: "docs/guides/coordination.md",
+    has: "kv.register(",
+    leaves: "services/api/",
+    isEndless: true,
+  },
+  {
+    document: "docs/guides/coordination.md",
+    has: "kv.mirror<",
+    prints: /^http:\/\/10\.0\.0\.7:8080\n$/,
+  },
+  {
+    document: "docs/http.md",
+    has: "def states(",
+    prints: /^\{'config\/version': 4\}\n$/,
     isEndless: true,
   },
   {

@@ -47,11 +47,15 @@ const PREPARATIONS: readonly (readonly [RegExp, (ground: Ground) => Promise<Plac
   }],
   [/del --prefix raftkv\/locks/, async ({ kv }) => void await kv.lock("invoices")],
   [/config\/version/, async ({ kv }) => void await kv.put("config/version", 4)],
-  [/config\.clear/, async ({ kv }) => {
+  [/watch\(\{ prefix: "config\/"|states\("config\/"/, async ({ kv }) => {
     await kv.deleteRange({ prefix: "config/" });
     await kv.put("config/version", 4);
   }],
-  [/watch\(\{ prefix: "shop\/"/, async ({ kv }) => void await kv.put("shop/banner.txt", "Welcome")],
+  [/mirror\("shop\/"/, async ({ kv }) => void await kv.put("shop/banner.txt", "Welcome")],
+  [/mirror<.*"services\/api\/"/, async ({ kv }) => {
+    await kv.deleteRange({ prefix: "services/api/" });
+    await kv.put("services/api/7", { url: "http://10.0.0.7:8080" });
+  }],
   [/mkdir -p config/, async ({ kv }) => void await kv.deleteRange({ prefix: "shop/" })],
   [/rollback shop\/ --to 2 --until 3/, async ({ kv }) => {
     const { modRevision } = (await kv.get("shop/app.json"))!;

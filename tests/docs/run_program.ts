@@ -15,8 +15,8 @@ export async function checkProgram(
 ): Promise<void> {
   const known = PROGRAMS.find((each) => each.document === document && text.includes(each.has));
   const { prints = /^$/, leaves, isEndless } = known ?? {};
-  if (leaves !== undefined) await stage.kv.delete(leaves);
-  const hasLeft = async () => leaves === undefined || await stage.kv.get(leaves) !== null;
+  if (leaves !== undefined) await stage.kv.deleteRange({ prefix: leaves });
+  const hasLeft = async () => leaves === undefined || await stage.kv.count({ prefix: leaves }) > 0;
   const enough = async (stdout: string) => prints.test(stdout) && await hasLeft();
   const { code, stdout, stderr } = await run(isEndless === true ? enough : undefined);
   assertEquals([code, stderr], [0, ""]);

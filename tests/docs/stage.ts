@@ -99,10 +99,10 @@ export class DocumentsStage implements AsyncDisposable {
     return await this.#run([...command, file], { cwd: dirname(file), env }, enough);
   }
 
-  /** Runs a program in another language to its end. */
-  async script(text: string, { file, line }: Runner): Promise<Ran> {
+  /** Runs a program in another language to its end, or until it has done enough. */
+  async script(text: string, { file, line }: Runner, enough?: Enough): Promise<Ran> {
     await Deno.writeTextFile(`${this.directory}/${file}`, await this.placed(text));
-    return await this.#run(["sh", "-c", line], { cwd: this.directory }, undefined);
+    return await this.#run(["sh", "-c", `exec env ${line}`], { cwd: this.directory }, enough);
   }
 
   /** Runs a command, in the checkout if it needs it, else in the directory. */
