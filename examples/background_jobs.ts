@@ -10,14 +10,16 @@ interface Job {
   readonly address: string;
 }
 
+const [command = "status", ...addresses] = Deno.args;
 const tokenFile = Deno.env.get("RAFTKV_TOKEN_FILE");
 await using kv = await openKv({
   database: "jobs",
+  // A worker waits for a store that starts later than itself.
+  timeoutMs: command === "work" ? Infinity : 10_000,
   endpoints: (Deno.env.get("RAFTKV_ENDPOINTS") ?? "http://localhost:8001").split(","),
   token: tokenFile === undefined ? undefined : () => Deno.readTextFile(tokenFile),
   onError: (error) => console.error(error.message),
 });
-const [command = "status", ...addresses] = Deno.args;
 
 if (command === "sign-up") await Promise.all(addresses.map(signUp));
 else if (command === "work") await work();
