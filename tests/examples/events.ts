@@ -14,6 +14,8 @@ export interface StoreEvent {
 
 /** Longer than the leases of the programs, and than the default timeout of a request. */
 const OUTAGE_MS = 12_000;
+/** With the three seconds before a client reports a wait, also longer than that timeout. */
+const LATE_MS = 8_000;
 /** Long enough for each program that writes to have a request under way. */
 const HANG_MS = 4_000;
 
@@ -27,6 +29,7 @@ export const EVENTS: readonly StoreEvent[] = [
         "the examples to say why they wait",
         () => stage.talkative.every(({ stderr }) => /refused/i.test(stderr)),
       );
+      await lastFor(LATE_MS);
       await stage.startNodes();
     },
   },

@@ -32,7 +32,8 @@ needs(LINUX, "python3").test(
         // First what they have missed, and then a new change.
         await checkAll(rows, event);
         await stage.moveMark();
-        await checkAll(rows, { ...event, registrations: "either" });
+        const registrations = event.registrations === "stay" ? "stay" : "either";
+        await checkAll(rows, { ...event, registrations });
       });
       if (!isPassed) return;
     }

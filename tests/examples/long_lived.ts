@@ -58,10 +58,18 @@ export const ROWS: readonly Row[] = [
         holds,
         async check(event) {
           await checkKeys(event);
-          await untilEqual(() => linesOf(follower.stdout).at(-1), SERVICES.join(" "));
+          // An old list looks the same, so the follower must also show a key that comes and goes.
+          const [all, key] = [SERVICES.join(" "), `${holds}probe`];
+          const last = () => linesOf(follower.stdout).at(-1);
+          await stage.operate(async (kv) => {
+            await kv.put(key, { url: "probe" });
+            await untilEqual(last, `${all} probe`);
+            await kv.delete(key);
+            await untilEqual(last, all);
+          });
           if (event.registrations === "stay") {
             const since = linesOf(follower.stdout.slice(shown.length));
-            assertEquals(since.filter((line) => line !== SERVICES.join(" ")), []);
+            assertEquals(since.filter((line) => !line.startsWith(all)), []);
           }
           shown = follower.stdout;
         },
