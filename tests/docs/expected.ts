@@ -118,6 +118,7 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
     prints: /^http:\/\/127\.0\.0\.1:\d+\n$/,
   },
   { document: "client/mod.ts", has: "kv.get(", leaves: "db.host" },
+  { document: "client/watch/mirror.ts", has: "kv.mirror(", prints: /^20\n$/ },
   { document: "client/wire/raw_json.ts", has: "account.raw", leaves: "copy" },
   { document: "client/txn/txn.ts", has: "claimed.succeeded", leaves: "jobs/7/owner" },
   { document: "server/embed/mod.ts", has: "RaftKV.open()", prints: /^RaftKV\n$/ },
