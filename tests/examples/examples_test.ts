@@ -148,7 +148,8 @@ Deno.test("a lock that is lost during the last step is no success", async () => 
       if (decodeURIComponent(pathname + search).includes("invoices/3")) {
         await stage.kv.deleteRange({ prefix: "raftkv/locks/" });
       }
-      return await fetch(new Request(stage.kv.node.url + pathname + search, asked));
+      const { method, headers, body } = asked;
+      return await fetch(stage.kv.node.url + pathname + search, { method, headers, body });
     },
   );
   await using program = startAt(`http://127.0.0.1:${proxy.addr.port}`, "distributed_lock", {});
