@@ -3,10 +3,11 @@
 import { KvError } from "../kv_error.ts";
 import type { Kv } from "../kv.ts";
 import { backoffMs } from "../time/backoff.ts";
-import { RequestScope } from "../time/request_scope.ts";
+import { onAbort, RequestScope } from "../time/request_scope.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
-import type { Value } from "../txn/value.ts";
+import { type Value, valueFields } from "../txn/value.ts";
 import { follow, type WatcherContext } from "../watch/watcher.ts";
+import { rawOf, RawValue } from "../wire/raw_json.ts";
 import { inStoreOf, KeepAlive } from "./keep_alive.ts";
 import type { Leases } from "./leases.ts";
 import { WITHDRAW_MS_MAX } from "./mutex.ts";
@@ -35,6 +36,8 @@ export interface RegistrationContext extends WatcherContext {
 type Wanted = RegisterOptions & { readonly key: string; readonly value: Value };
 
 const TTL_SECONDS_DEFAULT = 10;
+/** After a round of this length, the next one is no repetition, and needs no pause. */
+const AT_REST_MS = 1_000;
 
 /**
  * A key that stays in the store until the registration or its client is closed, or the program dies.
@@ -50,23 +53,25 @@ const TTL_SECONDS_DEFAULT = 10;
  * after the end of that lease, a restore, a deletion or an edit. It never changes a key that it did not
  * create: it reports such a key to `onError` of the client, and waits until the key is gone.
  *
- * It is no lock. A program that is cut off from the store does not learn that its key has expired.
+ * It is no lock. A program that is cut off from the store does not learn that its key has expired. An edit
+ * takes the key off the lease, so the key stays if the registration ends before it has undone that edit.
  */
 export class Registration implements AsyncDisposable {
   /** The key. */
   readonly key: string;
   readonly #context: RegistrationContext;
-  readonly #wanted: Wanted;
+  readonly #value: RawValue;
+  readonly #ttl: number;
   readonly #closing = new AbortController();
   readonly #scope: RequestScope;
   readonly #listed = Promise.withResolvers<void>();
   readonly #keeping: Promise<void>;
   #wasListed = false;
   #lease: KeepAlive | null = null;
-  /** The last write of the key. It counts only in the store that took it. */
+  /** The generation of the store in which the lease is known to be its own. */
+  #generation = 0;
+  /** The last write of the key. It counts in the store that took it, and in a restored one. */
   #written: Pick<StoredEntry, "createRevision" | "modRevision"> | null = null;
-  /** The writes and failures since the key was last seen at rest. */
-  #attempts = 0;
 
   /** Resolves once the key is in the store. */
   static async open(context: RegistrationContext, wanted: Wanted): Promise<Registration> {
@@ -79,7 +84,8 @@ export class Registration implements AsyncDisposable {
   private constructor(context: RegistrationContext, wanted: Wanted) {
     this.key = wanted.key;
     this.#context = context;
-    this.#wanted = wanted;
+    this.#value = copyOf(wanted.value);
+    this.#ttl = wanted.ttl ?? TTL_SECONDS_DEFAULT;
     const signals = [context.closed, wanted.signal, this.#closing.signal];
     this.#scope = new RequestScope(context.timers, Infinity, signals);
     this.#keeping = this.#keep();
@@ -106,16 +112,20 @@ export class Registration implements AsyncDisposable {
 
   /** Keeps the key until the end. Rejects only with a lasting failure before the first write. */
   async #keep(): Promise<void> {
+    const { timers, random } = this.#context;
     const { signal } = this.#scope;
     try {
-      while (!signal.aborted) {
+      for (let attempts = 1; !signal.aborted; attempts++) {
+        const startMs = timers.nowMs();
         try {
-          await this.#pause();
-          await this.#watch(await this.#liveLease());
+          await this.#round(await this.#liveLease());
         } catch (error) {
           if (signal.aborted) return;
           this.#onFailure(error);
         }
+        // A lasting failure, or a fight with another writer, costs a constant.
+        if (timers.nowMs() - startMs >= AT_REST_MS) attempts = 0;
+        else await this.#scope.sleep(backoffMs(attempts, random())).catch(() => {});
       }
     } finally {
       this.#scope.dispose();
@@ -126,6 +136,8 @@ export class Registration implements AsyncDisposable {
   #onFailure(error: unknown): void {
     const known = error instanceof KvError ? error : null;
     if (known?.code === "lease_not_found") return this.#lease?.end(error);
+    // The next round reads the change that came first.
+    if (known?.code === "precondition_failed") return;
     const mayPass = known !== null &&
       (known.retryable || known.outcome === "unknown" || known.code === "session_expired");
     if (!mayPass && !this.#wasListed) throw error;
@@ -134,36 +146,38 @@ export class Registration implements AsyncDisposable {
 
   /** Returns the present lease, or a new one if the store has ended it. */
   async #liveLease(): Promise<KeepAlive> {
-    const { leases, places } = this.#context;
+    const { leases, places, endpoints } = this.#context;
     const last = this.#lease;
     if (last?.signal.aborted === false) return last;
-    if (last !== null) places.delete(last.term.id);
-    const { ttl = TTL_SECONDS_DEFAULT } = this.#wanted;
     const { signal } = this.#scope;
-    const term = await leases.grantWithoutKeepAlive({ ttl, signal, timeoutMs: Infinity });
-    places.add(term.id);
+    const term = await leases.grantWithoutKeepAlive({
+      ttl: this.#ttl,
+      signal,
+      timeoutMs: Infinity,
+    });
     if (last?.term.storeLost?.aborted) this.#written = null;
+    this.#generation = endpoints.stores.generation;
     // During an outage no time passes at the store.
-    return this.#lease = new KeepAlive(term, leases.contextOf(term), { expiresLocally: false });
+    const lease = new KeepAlive(term, leases.contextOf(term), { expiresLocally: false });
+    places.add(term.id);
+    // At once, because the next store may give the id to another lease.
+    onAbort(lease.signal, () => places.delete(term.id));
+    return this.#lease = lease;
   }
 
-  /** Corrects the key after each of its changes, until the lease or the registration ends. */
-  async #watch(lease: KeepAlive): Promise<void> {
-    const scope = new RequestScope(this.#context.timers, Infinity, [
-      this.#scope.signal,
-      lease.signal,
-    ]);
+  /**
+   * Reads the key, corrects it, and waits until somebody else changes it or the lease ends. The next round
+   * reads it again, so a burst of changes costs one correction.
+   */
+  async #round(lease: KeepAlive): Promise<void> {
+    const signals = [this.#scope.signal, lease.signal];
+    const scope = new RequestScope(this.#context.timers, Infinity, signals);
     const { signal } = scope;
-    const options = { key: this.key, initial: true, bookmarks: true, signal };
     try {
-      for await (const event of follow(this.#context, options)) {
-        const isOutdated = event.revision < (this.#written?.modRevision ?? 0);
+      for await (const event of follow(this.#context, { key: this.key, initial: true, signal })) {
         if (event.type === "reset") {
           await this.#correct(event.entries[0] ?? null, { lease, signal });
-        } else if (event.type === "bookmark") this.#attempts = 0;
-        else if (!isOutdated) {
-          await this.#correct(event.type === "put" ? event.entry : null, { lease, signal });
-        }
+        } else if (event.revision !== this.#written?.modRevision || event.type !== "put") return;
       }
     } finally {
       scope.dispose();
@@ -172,47 +186,46 @@ export class Registration implements AsyncDisposable {
 
   async #correct(
     found: StoredEntry | null,
-    { lease: { term }, signal }: { readonly lease: KeepAlive; readonly signal: AbortSignal },
+    { lease, signal }: { readonly lease: KeepAlive; readonly signal: AbortSignal },
   ): Promise<void> {
-    const { kv, report } = this.#context;
-    if (found !== null) {
-      // The lease also proves a write whose outcome was unknown.
-      const hasLease = found.lease === term.id;
-      if (hasLease && found.modRevision === this.#written?.modRevision) return;
-      const isOwn = hasLease || found.createRevision === this.#written?.createRevision;
-      if (!isOwn) return report(takenError(this.key));
-    }
-    await this.#pause();
+    const { kv, report, endpoints: { stores: { generation } } } = this.#context;
+    const { term } = lease;
+    const hasLease = found?.lease === term.id;
+    const isCreator = found !== null && found.createRevision === this.#written?.createRevision;
+    // A restored store may have another lease with this id. Only the key shows that it is the same.
+    if (generation !== this.#generation && !(hasLease && isCreator)) throw unprovenError();
+    this.#generation = generation;
+    if (hasLease && found?.modRevision === this.#written?.modRevision) return;
+    // The lease also proves a write whose outcome was unknown.
+    if (found !== null && !hasLease && !isCreator) return report(takenError(this.key));
     const ifUnchanged = found && { modRevision: found.modRevision };
     const request = inStoreOf(term, { signal, timeoutMs: Infinity });
-    try {
-      const options = { ...request, ifUnchanged, lease: term.id };
-      const { createRevision, revision } = await kv.put(this.key, this.#wanted.value, options);
-      this.#written = { createRevision, modRevision: revision };
-      this.#wasListed = true;
-      this.#listed.resolve();
-    } catch (error) {
-      // The watch brings the change that came first.
-      if (!(error instanceof KvError) || error.code !== "precondition_failed") throw error;
-    }
-  }
-
-  /** Waits longer each time, so that a lasting failure, or a fight with another writer, costs a constant. */
-  async #pause(): Promise<void> {
-    const attempts = this.#attempts++;
-    // The first two are those before the watch and the write of a new registration.
-    if (attempts >= 2) await this.#scope.sleep(backoffMs(attempts - 1, this.#context.random()));
+    const options = { ...request, ifUnchanged, lease: term.id };
+    const { createRevision, revision } = await kv.put(this.key, this.#value, options);
+    this.#written = { createRevision, modRevision: revision };
+    this.#wasListed = true;
+    this.#listed.resolve();
   }
 
   async #revoke(): Promise<void> {
-    const { leases, places, closed } = this.#context;
     const lease = this.#lease;
-    // A client that closes revokes the leases of its places.
-    if (lease === null || closed.aborted) return;
+    // A client that closes has ended the lease, and revokes it as one of its places.
+    if (lease === null || lease.signal.aborted) return;
+    const { revoke } = this.#context.leases.contextOf(lease.term);
+    await revoke({ timeoutMs: WITHDRAW_MS_MAX }).catch(() => {});
     lease.end(new DOMException("The registration is closed", "AbortError"));
-    await leases.contextOf(lease.term).revoke({ timeoutMs: WITHDRAW_MS_MAX }).catch(() => {});
-    places.delete(lease.term.id);
   }
+}
+
+/** Returns a value that later changes by the program do not affect. */
+function copyOf(value: Value): RawValue {
+  const fields = valueFields(value);
+  return fields.value instanceof RawValue ? fields.value : rawOf(fields);
+}
+
+function unprovenError(): KvError {
+  const detail = { code: "lease_not_found", retryable: true, outcome: "not_applied" } as const;
+  return new KvError("Cannot keep the lease: It is one of a former store", detail);
 }
 
 function takenError(key: string): KvError {
