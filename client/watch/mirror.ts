@@ -4,7 +4,7 @@ import type { Json } from "@raftkv/core/api";
 import { compareKeys } from "../bulk/key_order.ts";
 import { SchemaError } from "../collection/standard_schema.ts";
 import { backoffMs } from "../time/backoff.ts";
-import { RequestScope } from "../time/request_scope.ts";
+import { onAbort, RequestScope } from "../time/request_scope.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
 import type { WatchEvent } from "./watch_event.ts";
 import { follow, type WatcherContext } from "./watcher.ts";
@@ -60,7 +60,6 @@ export class Mirror<T = Json> implements AsyncDisposable {
   readonly #source: MirrorSource<T>;
   readonly #closing = new AbortController();
   readonly #scope: RequestScope;
-  readonly #following: Promise<void>;
   #entries = new Map<string, StoredEntry<T>>();
   /** The revision of the last change; null until the mirror is loaded. */
   #revision: number | null = null;
@@ -79,10 +78,9 @@ export class Mirror<T = Json> implements AsyncDisposable {
   /** Resolves once the mirror is loaded. */
   static async open<T>(context: MirrorContext, source: MirrorSource<T>): Promise<Mirror<T>> {
     const mirror = new Mirror(context, source);
-    await Promise.race([mirror.#changed.promise, mirror.#following]);
-    if (mirror.#revision !== null) return mirror;
-    await mirror.#following;
-    throw mirror.#scope.signal.reason;
+    await Promise.race([mirror.#changed.promise, mirror.#follow()]);
+    mirror.#scope.signal.throwIfAborted();
+    return mirror;
   }
 
   private constructor(context: MirrorContext, source: MirrorSource<T>) {
@@ -90,7 +88,7 @@ export class Mirror<T = Json> implements AsyncDisposable {
     this.#source = source;
     const signals = [context.closed, source.signal, this.#closing.signal];
     this.#scope = new RequestScope(context.timers, Infinity, signals);
-    this.#following = this.#follow();
+    onAbort(this.#scope.signal, () => this.#wake());
   }
 
   /**
@@ -150,7 +148,8 @@ export class Mirror<T = Json> implements AsyncDisposable {
    */
   close(): Promise<void> {
     this.#closing.abort();
-    return this.#following;
+    // The watch may be waiting for a callback of a collection, which may be the caller.
+    return Promise.resolve();
   }
 
   /** Closes the mirror, for `await using`. */
@@ -181,7 +180,6 @@ export class Mirror<T = Json> implements AsyncDisposable {
       }
     } finally {
       this.#scope.dispose();
-      this.#wake();
     }
   }
 
@@ -198,10 +196,14 @@ export class Mirror<T = Json> implements AsyncDisposable {
   }
 
   async #stage(key: string, entry: StoredEntry | null): Promise<void> {
+    this.#scope.signal.throwIfAborted();
     const { prefix, convert } = this.#source;
     const name = key.slice(prefix.length);
     try {
-      this.#pending.set(name, entry && await convert(entry));
+      const typed = entry && await convert(entry);
+      // Keys that come and go must not pile up behind an invalid value.
+      if (typed === null && !this.#entries.has(name)) this.#pending.delete(name);
+      else this.#pending.set(name, typed);
       this.#invalid.delete(name);
     } catch (error) {
       if (!(error instanceof SchemaError) || this.#revision === null) throw error;
@@ -212,6 +214,7 @@ export class Mirror<T = Json> implements AsyncDisposable {
 
   /** Shows the pending changes, which complete a revision, unless one of its values is invalid. */
   #publish(revision: number): void {
+    this.#scope.signal.throwIfAborted();
     if (this.#invalid.size > 0) return this.#wake();
     this.#confirmedMs = this.#context.timers.nowMs();
     if (!this.#isReset && this.#pending.size === 0) return;
