@@ -70,6 +70,17 @@ slow.test("ten services stay listed through a failover and a long outage", () =>
     ]);
   }, { joiners: 2 }));
 
+storeTest("a key keeps its lease through an outage that is longer than its ttl", async (store) => {
+  const { kv } = store.program();
+  await kv.register(KEY, "a", { ttl: 5 });
+  const before = await kv.get(KEY);
+  store.stop();
+  await store.pass(8_000);
+  store.start();
+  await store.pass(8_000);
+  assertEquals(await kv.get(KEY), before);
+});
+
 storeTest("a key at rest is written once, and expires after its program", async (store) => {
   const { kv, process, requests } = store.program();
   await kv.register(KEY, "a", { ttl: 2 });
@@ -307,6 +318,7 @@ storeTest("a key returns in a restored store whose revisions are lower", async (
   await program.kv.register(KEY, "a");
   await store.restore(backup);
   await store.until(() => isTaken(program));
+  await store.pass(6_000);
   await store.program().kv.delete(KEY);
   await untilListed(store, "a");
 });
