@@ -55,6 +55,8 @@ export const RULES = {
   steadyTerms: "I88 slowness causes no lasting elections",
   hungDisk: "I89 a node whose disk hangs sends its clients away, and is named",
   flood: "I90 one program's flood of writes costs no other a lease",
+  mirror: "I91 a mirror shows whole revisions of the store, and catches up",
+  registration: "I92 a registration keeps its own key listed, and no other",
 } as const;
 
 /** One of {@linkcode RULES}. */
@@ -131,6 +133,9 @@ export const MARKS = [
   "a listener dies with a message",
   "a message uses up its attempts",
   "a program with one kind of call outlives its node",
+  "a fleet is listed and current",
+  "a registration undoes an edit",
+  "a mirror and a registration outlive their store",
 ] as const;
 
 /** The situations that a large batch of a program's own machine must reach. */

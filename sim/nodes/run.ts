@@ -5,6 +5,7 @@ import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import { checkAgreement, checkRestored, readWrittenOnce } from "./checks/agreement.ts";
 import { CLOCK_JUMP } from "./checks/clocks.ts";
 import { FAILOVERS, startSpecialists } from "./clients/failover.ts";
+import { FLEET, Fleet } from "./clients/fleet.ts";
 import { OPTIONAL_WORKLOADS, VirtualLoad } from "./clients/load.ts";
 import { Residents } from "./clients/residents.ts";
 import type { Entry } from "./clients/store_client.ts";
@@ -54,6 +55,7 @@ export const HAPPENINGS: readonly Happening[] = [
   ...LAST_PROCEDURES,
   ...OPTIONAL_WORKLOADS,
   ...FAILOVERS,
+  FLEET,
   SLOW_CATCH_UP,
 ];
 
@@ -80,27 +82,33 @@ class Run {
   readonly #world: World;
   readonly #storm: Storm;
   readonly #residents: Residents;
+  readonly #fleet: Fleet | null;
 
   constructor(site: VirtualCluster) {
     this.#site = site;
     this.#world = site.world;
     this.#storm = new Storm(site, PROCEDURES);
     this.#residents = new Residents(this.#storm.operator);
+    this.#fleet = site.plan.faults.includes(FLEET.name) ? new Fleet(this.#storm.operator) : null;
   }
 
   async carryOut(): Promise<void> {
     const site = this.#site;
+    const fleet = this.#fleet;
     await this.#storm.setUp();
     this.#residents.start();
+    fleet?.start();
     const before = await this.#live("first", site.plan.stormMs);
     const dice = this.#world.diceFor("disaster");
     const disaster = dice.pick(this.#storm.planned(DISASTERS));
     const breach = site.recordsHistory ? dice.pick(this.#storm.planned(BREACHES)) : undefined;
     if (breach !== undefined && (disaster === undefined || dice.chance(0.5))) {
+      if (fleet !== null) await this.#storm.finish("end of the fleet", () => fleet.end());
       this.#residents.isBusy = true;
       return await this.#storm.finishUnderFaults(breach.name, breach.run);
     }
     if (disaster !== undefined) await this.#outlive(disaster, before);
+    if (fleet !== null) await this.#storm.finish("end of the fleet", () => fleet.end());
     this.#residents.end();
     for (const { name, run } of this.#storm.planned([SLOW_CATCH_UP])) {
       await this.#storm.finish(name, run, { afterMs: CATCH_UP_MS_MAX });
@@ -138,6 +146,7 @@ class Run {
     await storm.run(load, { name, stormMs });
     load.end();
     await checkFailover?.();
+    if (this.#fleet !== null) await storm.finish("fleet", () => this.#fleet!.check());
     await checkAgreement(site);
     await storm.finish("judgement", (job) => load.judge(job));
     this.answered += load.answered;

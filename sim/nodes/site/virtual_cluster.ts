@@ -44,6 +44,8 @@ export class VirtualCluster {
   hasDateJumped = false;
   /** The addresses that were given back, and that the member list does not name any more. */
   readonly freeAddresses: string[] = [];
+  /** Called with the state machine of each node, before its first turn. */
+  onStateMachine: (run: NodeRun, state: LoopParts["machine"]) => void = () => {};
   /** The processes that have run on a stray directory. */
   readonly #strays = new Set<NodeRun>();
   readonly #dice: Dice;
@@ -246,6 +248,7 @@ export class VirtualCluster {
     });
     ledger.wasDamaged ||= machine.past.beganDamaged;
     new ObservedNode(this, { machine, parts, ledger }).start();
+    this.onStateMachine(machine.run!, parts.machine);
   }
 
   /** The clocks of half the voters decide the date. In the first versions, that of the leader does. */

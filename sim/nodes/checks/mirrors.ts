@@ -1,0 +1,54 @@
+// I91: Each state of a mirror is that of the store at the state's revision, so it has no half of a
+// transaction. Within one store its revisions do not fall. After the calm it has the present keys.
+//
+// A violation:
+// 1. A transaction writes the keys a and b at revision 10.
+// 2. The mirror shows revision 10 after the event of a.
+// 3. Its b is still that of revision 9.
+//
+// Exceptions:
+// - A state may be that of any store which has had its revision. The check does not know which store a
+//   client uses at a moment.
+// - Revisions may fall once the store was replaced, or the program has met a stray.
+// - `../clients/fleet.ts` lists the programs that need not be current.
+
+import type { Mirror, MirrorState } from "@raftkv/client";
+import type { World } from "../world/world.ts";
+import { describeRows, type PrefixHistory } from "./prefix_history.ts";
+
+/** The reader of a mirror. */
+export interface MirrorReader {
+  readonly name: string;
+  readonly world: World;
+  readonly history: PrefixHistory;
+  /** Whether its client may have changed its store. */
+  readonly mayHaveMoved: () => boolean;
+}
+
+/** Returns a state as {@linkcode describeRows} does. */
+export function describeState(state: MirrorState<string>): string {
+  return describeRows(
+    Array.from(state, ([name, value]) => ({ ...state.entry(name)!, name, value })),
+  );
+}
+
+/** Checks each state of a mirror, until it is closed. */
+export async function checkStates(
+  mirror: Mirror<string>,
+  { name, world, history, mayHaveMoved }: MirrorReader,
+): Promise<void> {
+  let last = 0;
+  for await (const state of mirror.states()) {
+    const { revision } = state;
+    const shown = describeState(state);
+    const stored = history.at(revision);
+    if (!stored.includes(shown)) {
+      const lines = [`${name} shows at ${revision}: ${shown}`, "The store had:", ...stored];
+      world.fail("mirror", lines.join("\n"));
+    }
+    if (revision < last && !mayHaveMoved()) {
+      world.fail("mirror", `${name} shows revision ${revision} after ${last}`);
+    }
+    last = revision;
+  }
+}

@@ -1,0 +1,78 @@
+// I92: A registration writes only a key that is missing or that it has created. Nobody revokes its lease
+// while it is open. After the calm its key is listed, with a lease. After its close the key is gone.
+//
+// A violation:
+// 1. The key of a registration is deleted.
+// 2. Another program creates that key.
+// 3. The registration, which has seen only the deletion, writes its own value.
+//
+// Exceptions:
+// - Of several registrations of one key, any one may be listed.
+// - A key may be left to expire if its close took long. The revocation may have run out of time.
+// - The creator of a key is known by the key and its create revision. Two stores may share both.
+// - `../clients/fleet.ts` lists the programs that need not be listed.
+
+import type { World } from "../world/world.ts";
+import type { Change, Row } from "./prefix_history.ts";
+
+/** Checks the changes of the store. It knows each registration by its value, which no other has. */
+export class RegistrationChecker {
+  readonly #world: World;
+  /** Whether each registration is open. */
+  readonly #isOpen = new Map<string, boolean>();
+  /** The first values of the keys, by name and create revision. */
+  readonly #creators = new Map<string, Set<string>>();
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  /** Records that a registration begins. */
+  open(value: string): void {
+    this.#isOpen.set(value, true);
+  }
+
+  /** Records that a registration is about to be closed, or that its program dies. */
+  end(value: string): void {
+    this.#isOpen.set(value, false);
+  }
+
+  /** Whether a row has the value of a registration that has ended. */
+  isLeftOver({ value }: Row): boolean {
+    return this.#isOpen.get(value) === false;
+  }
+
+  /** Whether a row has a lease, and the value of an open registration. */
+  isListed({ value, hasLease }: Row): boolean {
+    return hasLease && this.#isOpen.get(value) === true;
+  }
+
+  /** Returns the values with which a row was created. */
+  creatorsOf({ name, createRevision }: Row): Set<string> {
+    const id = `${name} ${createRevision}`;
+    if (!this.#creators.has(id)) this.#creators.set(id, new Set());
+    return this.#creators.get(id)!;
+  }
+
+  /** Checks one revision. */
+  onChange({ revision, before, after, isRevocation }: Change): void {
+    for (const row of after.filter(({ modRevision }) => modRevision === revision)) {
+      const creators = this.creatorsOf(row);
+      if (row.createRevision === revision) creators.add(row.value);
+      else if (!this.#isOpen.has(row.value)) continue;
+      else if (creators.has(row.value)) this.#world.hit("a registration undoes an edit");
+      else {this.#fail(
+          `${row.value} has overwritten ${row.name} of ${[...creators]} at ${revision}`,
+        );}
+    }
+    if (!isRevocation) return;
+    const gone = before.filter(({ name }) => !after.some((row) => row.name === name));
+    for (const { value } of gone.filter((row) => this.isListed(row))) {
+      this.#fail(`The lease of ${value} is revoked at ${revision}, while it is open`);
+    }
+  }
+
+  #fail(evidence: string): void {
+    this.#world.fail("registration", evidence);
+  }
+}

@@ -1,0 +1,260 @@
+// The fleet: services that each mirror a prefix and register a key in it, through storms and disasters.
+// Some want the same key. A meddler edits, deletes and takes their keys, and writes settings in pairs.
+// `../checks/mirrors.ts` (I91) and `../checks/registrations.ts` (I92) have the rules.
+//
+// Exceptions:
+// - A service need not be listed or current if none of its endpoints is a member, or if it has met a
+//   stray. It is then restarted. `residents.ts` checks a client's choice of its store.
+// - A call may fail with `different_clusters` after a stray or a change of the store.
+// - Keys without a lease are deleted after the calm, since they keep a service waiting for good. An
+//   edited key stays if its creator still runs in its first store, and must undo the edit.
+
+import { connect, type ConnectedClient, type Mirror, put, type Registration } from "@raftkv/client";
+import { checkStates, describeState } from "../checks/mirrors.ts";
+import { describeRows, PrefixHistory, type Row } from "../checks/prefix_history.ts";
+import { RegistrationChecker } from "../checks/registrations.ts";
+import type { Operator } from "../operator/operator.ts";
+import type { Happening } from "../plan.ts";
+import type { Rule } from "../rules.ts";
+import type { Store } from "../site/store.ts";
+import type { VirtualCluster } from "../site/virtual_cluster.ts";
+import { isFailure } from "../workloads/checkers/failures.ts";
+import type { Dice } from "../world/dice.ts";
+import { Process } from "../world/process.ts";
+import { connectOptionsOf } from "./native_client.ts";
+import { judgeError, USER_ADDRESSES } from "./virtual_user.ts";
+
+/** The fleet as a part of a plan. */
+export const FLEET: Happening = {
+  name: "fleet",
+  what: "services mirror a prefix and register their keys, while somebody meddles with those",
+  share: 0.12,
+};
+
+const PREFIX = "fleet/";
+const NAMES = ["services/a", "services/b", "services/c", "services/d"];
+const SERVICES = 4;
+const TTL_SECONDS = 3;
+const LIFE_MS_MEAN = 40_000;
+const MEDDLING_MS_MEAN = 700;
+const POLL_MS = 200;
+
+/** The time in which a service must recover, although some of its endpoints are silent. */
+const RECOVERY_MS_MAX = 40_000;
+
+/** A close that ends sooner has not given up its revocation for lack of time. */
+const QUICK_CLOSE_MS = 900;
+
+interface Service {
+  /** Its name, which is also the value of its key. */
+  readonly name: string;
+  /** Its key without the prefix. */
+  readonly wanted: string;
+  readonly kv: ConnectedClient;
+  readonly process: Process;
+  readonly endpoints: readonly string[];
+  readonly firstStore: Store;
+  mirror?: Mirror<string>;
+  registration?: Registration;
+}
+
+/** The services of a run. It must be created before the first node starts. */
+export class Fleet {
+  readonly #operator: Operator;
+  readonly #site: VirtualCluster;
+  readonly #dice: Dice;
+  readonly #history: PrefixHistory;
+  readonly #checker: RegistrationChecker;
+  readonly #services = new Set<Service>();
+  #count = 0;
+  /** Whether the meddler rests, and no service ends by chance. */
+  #isCalm = false;
+  #isOver = false;
+
+  constructor(operator: Operator) {
+    const { site } = operator;
+    this.#operator = operator;
+    this.#site = site;
+    this.#dice = site.world.diceFor("fleet");
+    this.#history = new PrefixHistory(site, PREFIX);
+    this.#checker = new RegistrationChecker(site.world);
+    this.#history.onChange = (change) => this.#checker.onChange(change);
+  }
+
+  /** Starts the services and the meddler. */
+  start(): void {
+    this.#repeat(POLL_MS, () => this.#supervise());
+    this.#repeat(MEDDLING_MS_MEAN, async () => {
+      if (!this.#isCalm) await this.#operator.command((kv) => this.#meddle(kv));
+    });
+  }
+
+  /** Checks that all services are listed and current, and closes one. No fault may be left. */
+  async check(): Promise<void> {
+    const { world, store } = this.#site;
+    this.#isCalm = true;
+    await this.#settle();
+    world.hit("a fleet is listed and current");
+    if ([...this.#services].some(({ firstStore }) => firstStore !== store)) {
+      world.hit("a mirror and a registration outlive their store");
+    }
+    const isListed = ({ name }: Service) =>
+      this.#history.current?.some(({ value }) => value === name);
+    const service = [...this.#services].find((each) => each.registration && isListed(each));
+    if (service !== undefined) {
+      const startMs = world.nowMs;
+      await this.#close(service);
+      if (world.nowMs - startMs < QUICK_CLOSE_MS && isListed(service)) {
+        world.fail("registration", `${service.name} is listed after its close`);
+      }
+    }
+    this.#isCalm = false;
+  }
+
+  /** Closes all services, and waits until their keys are gone. */
+  async end(): Promise<void> {
+    this.#isOver = true;
+    await Promise.all([...this.#services].map((service) => this.#close(service)));
+    await this.#settle();
+  }
+
+  #repeat(meanMs: number, step: () => void | Promise<void>): void {
+    const { world } = this.#site;
+    world.spawn(async () => {
+      while (!this.#isOver) {
+        await step();
+        await world.sleep(this.#dice.waitMs(meanMs));
+      }
+    });
+  }
+
+  /** Ends a service now and then, and starts the missing ones. */
+  #supervise(): void {
+    const dice = this.#dice;
+    for (const service of this.#services) {
+      if (this.#isCalm || !dice.chance(POLL_MS / LIFE_MS_MEAN)) continue;
+      if (dice.chance(0.3)) this.#kill(service);
+      else this.#site.world.spawn(() => this.#close(service));
+    }
+    if (this.#services.size < SERVICES) this.#launch();
+  }
+
+  #launch(): void {
+    const { world, network, store, application: { token } } = this.#site;
+    const name = `service ${++this.#count}`;
+    const dice = world.diceFor(name);
+    const endpoints = dice.shuffled(this.#operator.trusted).map(({ url }) => url);
+    if (endpoints.length === 0) return;
+    const process = new Process(world, dice.pick(USER_ADDRESSES)!);
+    const program = { network, process, dice, endpoints, token, timeoutMs: 3_000 };
+    const kv = connect({
+      ...connectOptionsOf(program, dice.pick(["HTTP", "WebSocket"] as const)),
+      onError: ({ message }) => world.note(`${name}: ${message}`),
+    });
+    const wanted = dice.pick(NAMES)!;
+    const service: Service = { name, wanted, kv, process, endpoints, firstStore: store };
+    world.note(`${name} starts for ${wanted}`);
+    this.#services.add(service);
+    this.#checker.open(name);
+    kv.register(PREFIX + wanted, name, { ttl: TTL_SECONDS })
+      .then((registration) => service.registration = registration)
+      .catch((error) => this.#onRejected(service, { error, rule: "registration" }));
+    const mayHaveMoved = () => this.#mayHaveMoved(service);
+    const reader = { name, world, history: this.#history, mayHaveMoved };
+    kv.mirror<string>(PREFIX)
+      .then((mirror) => checkStates(service.mirror = mirror, reader))
+      .catch((error) => this.#onRejected(service, { error, rule: "mirror" }));
+  }
+
+  #onRejected(service: Service, { error, rule }: { error: unknown; rule: Rule }): void {
+    if (!this.#services.has(service) && error instanceof DOMException) return;
+    const isSplit = isFailure(error) && error.code === "different_clusters";
+    if (!isSplit || !this.#mayHaveMoved(service)) {
+      judgeError(this.#site, error, { who: service.name, rule });
+    }
+    this.#kill(service);
+  }
+
+  #mayHaveMoved({ firstStore, process }: Service): boolean {
+    return firstStore !== this.#site.store || this.#site.straysMetBy(process).length > 0;
+  }
+
+  /** Closes the registration, or only its client. */
+  async #close(service: Service): Promise<void> {
+    this.#forget(service, "closes");
+    if (this.#dice.chance(0.5)) await service.registration?.close();
+    else await service.kv.close();
+    service.process.kill({ isPowerCut: false });
+  }
+
+  #kill(service: Service): void {
+    this.#forget(service, "dies");
+    service.process.kill({ isPowerCut: false });
+  }
+
+  #forget(service: Service, what: string): void {
+    this.#site.world.note(`${service.name} ${what}`);
+    this.#services.delete(service);
+    this.#checker.end(service.name);
+  }
+
+  async #meddle(kv: Pick<ConnectedClient, "txn" | "put" | "delete">): Promise<void> {
+    const dice = this.#dice;
+    const value = `meddler ${++this.#count}`;
+    const key = PREFIX + dice.pick(NAMES)!;
+    if (dice.chance(0.6)) {
+      await kv.txn().then(put(`${PREFIX}host`, value), put(`${PREFIX}password`, value)).commit();
+      return;
+    }
+    if (dice.chance(0.6)) await kv.delete(key);
+    if (dice.chance(0.6)) await kv.put(key, value, dice.chance(0.5) ? { ttl: TTL_SECONDS } : {});
+  }
+
+  /** Waits until the store and the services agree, and fails the run otherwise. */
+  async #settle(): Promise<void> {
+    const { world } = this.#site;
+    const endMs = world.nowMs + RECOVERY_MS_MAX;
+    for (;;) {
+      for (const service of this.#services) if (this.#isExcused(service)) this.#kill(service);
+      const rows = this.#history.current;
+      const problem = rows && this.#problemOf(rows);
+      if (problem === null) return;
+      if (problem !== undefined && world.nowMs > endMs) {
+        return world.fail(problem.rule, `${problem.what}\nThe store has: ${describeRows(rows!)}`);
+      }
+      for (const { name, modRevision } of rows?.filter((row) => this.#isAbandoned(row)) ?? []) {
+        await this.#operator.command((kv) =>
+          kv.delete(PREFIX + name, { ifUnchanged: { modRevision } })
+        );
+      }
+      await world.sleep(POLL_MS);
+    }
+  }
+
+  #isExcused({ endpoints, process }: Service): boolean {
+    const site = this.#site;
+    return site.straysMetBy(process).length > 0 ||
+      ![...site.members].some(({ url }) => endpoints.includes(url));
+  }
+
+  #isAbandoned(row: Row): boolean {
+    if (row.hasLease || !NAMES.includes(row.name) || !row.value.startsWith("meddler")) return false;
+    const creators = this.#checker.creatorsOf(row);
+    return ![...this.#services].some((each) =>
+      creators.has(each.name) && !this.#mayHaveMoved(each)
+    );
+  }
+
+  #problemOf(rows: readonly Row[]): { readonly rule: Rule; readonly what: string } | null {
+    const left = rows.find((row) => this.#checker.isLeftOver(row));
+    if (left !== undefined) return { rule: "registration", what: `${left.value} stays listed` };
+    for (const { name, wanted, mirror } of this.#services) {
+      if (!rows.some((row) => row.name === wanted && this.#checker.isListed(row))) {
+        return { rule: "registration", what: `${name} does not list ${wanted}` };
+      }
+      const shown = mirror && describeState(mirror.state);
+      if (shown !== describeRows(rows)) return { rule: "mirror", what: `${name} shows: ${shown}` };
+    }
+    return null;
+  }
+}
