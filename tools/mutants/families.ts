@@ -7,6 +7,7 @@ import { DENO_KV } from "./families/deno_kv.ts";
 import { ELECTIONS, ELECTIONS_EXCUSED } from "./families/elections.ts";
 import { ETCD } from "./families/etcd.ts";
 import { FAILING_DISKS, FAILING_DISKS_EXCUSED } from "./families/failing_disks.ts";
+import { FLEET } from "./families/fleet.ts";
 import { HARDWARE } from "./families/hardware.ts";
 import { KV, KV_EXCUSED } from "./families/kv.ts";
 import { LIMITS } from "./families/limits.ts";
@@ -68,6 +69,7 @@ export const FAMILIES: Families = {
   repair: { title: "Repair", mutants: REPAIR, excused: REPAIR_EXCUSED },
   client: { title: "The client", mutants: CLIENT, excused: CLIENT_EXCUSED },
   workloads: { title: "What programs notice", mutants: WORKLOADS, excused: [] },
+  fleet: { title: "Mirrors and registrations", mutants: FLEET, excused: [] },
   storage: { title: "Storage", mutants: STORAGE, excused: STORAGE_EXCUSED },
   failing_disks: {
     title: "Failing and full disks",
