@@ -96,7 +96,8 @@ export class Registration implements AsyncDisposable {
    *
    * @example
    * ```ts
-   * declare const registration: Registration;
+   * declare const kv: ConnectedClient;
+   * const registration = await kv.register("services/api/a", "http://10.0.0.1:8080");
    * await registration.close();
    * ```
    */

@@ -96,7 +96,8 @@ export class Mirror<T = Json> implements AsyncDisposable {
    *
    * @example
    * ```ts
-   * declare const config: Mirror;
+   * declare const kv: ConnectedClient;
+   * const config = await kv.mirror("shop/");
    * const pageSize = config.get("pageSize") ?? 20;
    * ```
    */
@@ -125,7 +126,8 @@ export class Mirror<T = Json> implements AsyncDisposable {
    *
    * @example
    * ```ts
-   * declare const config: Mirror;
+   * declare const kv: ConnectedClient;
+   * const config = await kv.mirror("shop/");
    * for await (const state of config.states()) console.log(Object.fromEntries(state));
    * ```
    */
@@ -142,7 +144,8 @@ export class Mirror<T = Json> implements AsyncDisposable {
    *
    * @example
    * ```ts
-   * declare const config: Mirror;
+   * declare const kv: ConnectedClient;
+   * const config = await kv.mirror("shop/");
    * await config.close();
    * ```
    */
