@@ -61,9 +61,12 @@ export class RegistrationChecker {
       if (row.createRevision === revision) creators.add(row.value);
       else if (!this.#isOpen.has(row.value)) continue;
       else if (creators.has(row.value)) this.#world.hit("a registration undoes an edit");
-      else {this.#fail(
-          `${row.value} has overwritten ${row.name} of ${[...creators]} at ${revision}`,
-        );}
+      else {
+        const evidence = `${row.value} has overwritten ${row.name} of ${[
+          ...creators,
+        ]} at ${revision}`;
+        this.#fail(evidence);
+      }
     }
     if (!isRevocation) return;
     const gone = before.filter(({ name }) => !after.some((row) => row.name === name));
