@@ -80,7 +80,7 @@ export interface Opener<Store = EmbeddedKv, Token extends TokenSource = string> 
    */
   openMachine<State, Command, Result, Query, Answer>(
     defined: DefinedStateMachine<State, Command, Result, Query, Answer>,
-    options?: OpenOptions,
+    options?: OpenOptions<Token>,
   ): Promise<ReplicatedStateMachine<Command, Result, Query, Answer>>;
 }
 
@@ -109,7 +109,7 @@ export const RaftKV: Opener<EmbeddedKv & ConnectedClient, TokenSource> = {
 
   async openMachine<State, Command, Result, Query, Answer>(
     defined: DefinedStateMachine<State, Command, Result, Query, Answer>,
-    options: OpenOptions = {},
+    options: OpenOptions<TokenSource> = {},
   ): Promise<ReplicatedStateMachine<Command, Result, Query, Answer>> {
     const setup = readOptions(options);
     const { timeoutMs, onEvent = warnOfErrors } = options;

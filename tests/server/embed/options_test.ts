@@ -11,7 +11,10 @@ import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts
 const TOKEN = "a-token-with-all-rights";
 const SECRET = "a secret of the members";
 
-type SettingOption = Exclude<keyof OpenOptions, "token" | "timeoutMs" | "onEvent" | "settings">;
+type SettingOption = Exclude<
+  keyof OpenOptions,
+  "token" | "timeoutMs" | "onError" | "onEvent" | "settings"
+>;
 
 /** A value of each option, and the text of its flag. The compiler asks for a row for a new option. */
 const SAMPLES: { readonly [Name in SettingOption]: readonly [OpenOptions[Name], string] } = {
