@@ -8,12 +8,14 @@ import type { AttemptFailure } from "./attempt.ts";
 /**
  * An access token, or a function that returns the present one. The client calls the function before its
  * first request, and again when a node refuses the token or denies it a permission. If the function then
- * returns the same token or throws, the refused call fails.
+ * returns the same token, throws or takes over 15 seconds, the refused call fails.
  */
 export type TokenSource = string | (() => string | Promise<string>);
 
 /** The shortest time between two calls of the function, however many requests are refused. */
 const PAUSE_MS = 250;
+/** A call that takes longer counts as failed, so that the next refusal can make another. */
+const CALL_MS_MAX = 15_000;
 /**
  * The refusals in a row that a request or a watch outlasts: that of a token which was outdated already, and
  * that of the present one. A function may make a new token at each call, and all may be refused.
@@ -41,7 +43,7 @@ export class AccessToken {
   #askedMs = -Infinity;
   /** The reason why the last call has brought no token, as the end of a message. */
   #trouble = "";
-  #cancelPause = () => {};
+  #cancelTimer = () => {};
 
   /** @throws {TypeError} if the token cannot be sent */
   constructor(source: TokenSource | undefined, timers: Timers) {
@@ -75,9 +77,9 @@ export class AccessToken {
     return { ...refusal, retryable: true } as AttemptFailure;
   }
 
-  /** Ends a pause, which would keep the process alive. */
+  /** Ends a timer, which would keep the process alive. */
   close(): void {
-    this.#cancelPause();
+    this.#cancelTimer();
   }
 
   #renew(scope: RequestScope): Promise<void> {
@@ -88,19 +90,26 @@ export class AccessToken {
   async #ask(): Promise<void> {
     const pauseMs = this.#askedMs + PAUSE_MS - this.#timers.nowMs();
     if (pauseMs > 0) {
-      await new Promise<void>((end) => this.#cancelPause = this.#timers.after(pauseMs, end));
+      await new Promise<void>((end) => this.#cancelTimer = this.#timers.after(pauseMs, end));
     }
     // The first call follows no refusal, so the next need not wait.
     if (!this.isPending) this.#askedMs = this.#timers.nowMs();
     const source = this.#source!;
+    const overdue = new Promise<never>((_, reject) => {
+      this.#cancelTimer = this.#timers.after(
+        CALL_MS_MAX,
+        () => reject(new Error("No result in time")),
+      );
+    });
     try {
-      this.current = parseToken(await source());
+      this.current = parseToken(await Promise.race([source(), overdue]));
       this.#trouble = "";
     } catch (error) {
       this.#trouble = ` (the token's function has failed${
         isError(error) ? `: ${error.message}` : ""
       })`;
     }
+    this.#cancelTimer();
     this.isPending = false;
   }
 }

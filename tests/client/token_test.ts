@@ -172,3 +172,10 @@ Deno.test("a function that never returns holds a request only for its time", asy
   const error = await assertRejects(() => time.run(kv.put("a", 1)), KvError, "has not returned");
   assertEquals([error.code, error.outcome], ["timeout", "not_applied"]);
 });
+
+Deno.test("one call that never returns does not disable the client", async () => {
+  let calls = 0;
+  const { time, kv } = guarded({ token: () => ++calls === 1 ? new Promise(() => {}) : "good" });
+  await time.run(kv.put("a", 1, { timeoutMs: Infinity }));
+  assertEquals(calls, 2);
+});
