@@ -96,6 +96,7 @@ export class Registration implements AsyncDisposable {
    *
    * @example
    * ```ts
+   * import type { ConnectedClient } from "@raftkv/client";
    * declare const kv: ConnectedClient;
    * const registration = await kv.register("services/api/a", "http://10.0.0.1:8080");
    * await registration.close();

@@ -27,7 +27,10 @@ export interface Reporter {
 export function reporterOf(timers: Timers, onError?: (error: Error) => void): Reporter {
   /** The last time of each cause, oldest first. */
   const seen = new Map<string, number>();
-  const tell = async (error: Error, cause: string) => {
+  const tell = async (error: Error) => {
+    // Times, ports and the numbers of hosts do not make another cause. Those in a key do.
+    const isOfKey = !(error instanceof KvError) || error.code === "precondition_failed";
+    const cause = isOfKey ? error.message : error.message.replace(/\d+/g, "");
     const nowMs = timers.nowMs();
     for (const [each, seenMs] of seen) {
       if (nowMs - seenMs <= FORGET_MS) break;
@@ -45,11 +48,10 @@ export function reporterOf(timers: Timers, onError?: (error: Error) => void): Re
   };
   return {
     onWait: onError && ((cause, waitedMs) => {
-      // Times, ports and the numbers of hosts do not make another cause.
-      if (waitedMs >= QUIET_MS) void tell(cause, cause.message.replace(/\d+/g, ""));
+      if (waitedMs >= QUIET_MS) void tell(cause);
     }),
     report(error) {
-      if (onError !== undefined || !isOutage(error)) void tell(error, error.message);
+      if (onError !== undefined || !isOutage(error)) void tell(error);
     },
   };
 }

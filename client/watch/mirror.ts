@@ -96,6 +96,7 @@ export class Mirror<T = Json> implements AsyncDisposable {
    *
    * @example
    * ```ts
+   * import type { ConnectedClient } from "@raftkv/client";
    * declare const kv: ConnectedClient;
    * const config = await kv.mirror("shop/");
    * const pageSize = config.get("pageSize") ?? 20;
@@ -126,6 +127,7 @@ export class Mirror<T = Json> implements AsyncDisposable {
    *
    * @example
    * ```ts
+   * import type { ConnectedClient } from "@raftkv/client";
    * declare const kv: ConnectedClient;
    * const config = await kv.mirror("shop/");
    * for await (const state of config.states()) console.log(Object.fromEntries(state));
@@ -144,6 +146,7 @@ export class Mirror<T = Json> implements AsyncDisposable {
    *
    * @example
    * ```ts
+   * import type { ConnectedClient } from "@raftkv/client";
    * declare const kv: ConnectedClient;
    * const config = await kv.mirror("shop/");
    * await config.close();
