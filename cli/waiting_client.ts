@@ -40,7 +40,7 @@ export function connectWaiting(
   };
   const onError = (error: Error) => {
     // The client tells each cause once.
-    void invocation.output.note(printable(error.message));
+    void invocation.output.note(`still trying: ${printable(error.message)}`);
     listeners.onError?.(error);
   };
   const client = connectFor(invocation, { isLong: true, onAllRefused, onError });

@@ -6,6 +6,7 @@ import { connectFor } from "../connect/connection.ts";
 import { UsageError } from "../failures.ts";
 import { programIn } from "../parse/program_line.ts";
 import { counted } from "../parse/units.ts";
+import { sizeOfText } from "../sources/stored_form.ts";
 import { supervise } from "../supervise.ts";
 import { namesOf } from "../terminal/names.ts";
 
@@ -18,6 +19,9 @@ const CREDENTIALS: readonly string[] = [
   "RAFTKV_CLIENT_CERT",
   "RAFTKV_CLIENT_KEY",
 ];
+
+/** Linux starts no program with a longer one. */
+const VARIABLE_BYTES_MAX = 131_071;
 
 /** Starts a program with settings from the store. */
 export const runCommand: Command = defineCommand({
@@ -77,7 +81,9 @@ function refusalOf({ name, text }: { name: string; text: string | null }): strin
   if (CREDENTIALS.includes(name.toUpperCase()) || /^RAFTKV_.*TOKEN/i.test(name)) {
     return "named like a credential of raftkv";
   }
-  return text === null ? "whose value has a NUL, or is not UTF-8" : null;
+  if (text === null) return "whose value has a NUL, or is not UTF-8";
+  const isTooLong = Deno.build.os === "linux" && sizeOfText(`${name}=${text}`) > VARIABLE_BYTES_MAX;
+  return isTooLong ? "too long for a variable" : null;
 }
 
 /** Returns a value as `get --raw` prints it; null if no variable can hold it. */

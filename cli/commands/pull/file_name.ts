@@ -18,6 +18,7 @@ export function isHidden(part: string): boolean {
 /** Returns the reason why a name, with slashes, cannot be that of a file; null if it can. */
 export function refusalOfName(name: string, os: string = Deno.build.os): string | null {
   const parts = name.split("/");
+  if (name.startsWith("/")) return "its name begins with a slash, which PREFIX may lack";
   if (parts.includes("")) return "its name has an empty part";
   if (parts.includes("..")) return "its name would leave the folder";
   if (parts.some(isHidden)) return "its name is hidden";

@@ -1,5 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { rawJson } from "@raftkv/client";
+import { LINUX, needs } from "../../support/needs.ts";
 import { raftkv } from "../fake_surroundings.ts";
 import { withNode, withToken } from "../in_process_node.ts";
 
@@ -42,3 +43,14 @@ Deno.test("run starts nothing without its prefix, and tells of one without keys"
     });
     assertEquals([code, stderr], [0, "note: env/ has no keys\n"]);
   }));
+
+needs(LINUX).test(
+  "a key that is too long for a variable is skipped",
+  () =>
+    withNode(async ({ kv, command }) => {
+      await kv.put("env/A", "x".repeat(131_069));
+      await kv.put("env/B", "x".repeat(131_070));
+      const { stderr } = await command("run env/ -- app", { runProgram: () => Promise.resolve(0) });
+      assertMatch(stderr, /skipped 1 key too long for a variable: env\/B\n/);
+    }),
+);
