@@ -36,6 +36,8 @@ export interface RegistrationContext extends WatcherContext {
 type Wanted = RegisterOptions & { readonly key: string; readonly value: Value };
 
 const TTL_SECONDS_DEFAULT = 10;
+/** The least time for one renewal, with all its attempts. */
+const RENEWAL_MS_MIN = 5_000;
 /** After a round of this length, the next one is no repetition, and needs no pause. */
 const AT_REST_MS = 1_000;
 
@@ -159,8 +161,12 @@ export class Registration implements AsyncDisposable {
     });
     if (last?.term.storeLost?.aborted) this.#written = null;
     this.#generation = endpoints.stores.generation;
+    const context = leases.contextOf(term);
+    // Without a time limit, a renewal would wait for one silent node for half of a usual lease.
+    const timeoutMs = Math.max(RENEWAL_MS_MIN, term.ttl * 500);
+    const renew: typeof context.renew = (options) => context.renew({ ...options, timeoutMs });
     // During an outage no time passes at the store.
-    const lease = new KeepAlive(term, leases.contextOf(term), { expiresLocally: false });
+    const lease = new KeepAlive(term, { ...context, renew }, { expiresLocally: false });
     places.add(term.id);
     // At once, because the next store may give the id to another lease.
     onAbort(lease.signal, () => places.delete(term.id));

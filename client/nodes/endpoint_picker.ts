@@ -115,7 +115,8 @@ export class EndpointPicker {
     }
     const next = responsive.find(but);
     if (next !== undefined) return next.url;
-    const known = inTurn.filter(hasResponded);
+    // A member may have been down whenever the client asked it, and rest for long since.
+    const known = inTurn.filter((each) => hasResponded(each) || each.wasMember);
     const others = known.length > 0 ? known : inTurn;
     return (others.filter(but).sort(byBackoff)[0] ?? others[0])!.url;
   }

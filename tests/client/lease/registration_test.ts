@@ -367,3 +367,38 @@ storeTest("a client that closes in an empty store revokes its new leases alone",
   assertEquals(await leasesOf(kv), [id]);
   assert(!isTaken(program));
 });
+
+slow.test("services that began before their store stay listed through a rolling restart", () =>
+  withStore(async (store) => {
+    store.stop();
+    const programs = Array.from({ length: 10 }, () => store.program());
+    const registered = programs.map(({ kv }, at) => kv.register(`services/${at}`, at));
+    await store.pass(20_000);
+    const machines = [...store.site.members];
+    for (const machine of machines) {
+      machine.start();
+      await store.pass(1_000);
+    }
+    await Promise.all(registered);
+    const list = async () => (await store.program().kv.listPage({ prefix: "services/" })).items;
+    const before = await list();
+    for (const machine of machines) {
+      await machine.stop();
+      await store.pass(9_000);
+      machine.start();
+      await store.pass(1_000);
+    }
+    assertEquals(await list(), before);
+  }, { joiners: 2 }));
+
+slow.test("a key outlasts two renewals that get no response", () =>
+  withStore(async (store) => {
+    const program = store.program();
+    await program.kv.register(KEY, "a");
+    const before = await store.program().kv.get(KEY);
+    let silent = 2;
+    program.intercept = (request, send) =>
+      /keep-?alive/i.test(request) && silent-- > 0 ? store.pass(20_000).then(send) : send();
+    await store.pass(25_000);
+    assertEquals([silent < 0, await store.program().kv.get(KEY)], [true, before]);
+  }, { joiners: 2 }));
