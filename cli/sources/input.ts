@@ -38,6 +38,8 @@ export interface InputOptions {
   readonly prefix?: string;
   /** The number of pairs that the caller passes over. Their lines may be wrong. */
   readonly skip?: number;
+  /** The memory that the caller takes for each pair. It counts against the bound of a YAML file. */
+  readonly bytesPerPair?: number;
 }
 
 /**
@@ -47,7 +49,7 @@ export interface InputOptions {
  */
 export async function openInput(
   stream: ReadableStream<Uint8Array>,
-  { format, path = "", sizeBytes, prefix = "", skip = 0 }: InputOptions = {},
+  { format, path = "", sizeBytes, prefix = "", skip = 0, bytesPerPair = 0 }: InputOptions = {},
 ): Promise<Input> {
   const chunks = stream[Symbol.asyncIterator]();
   const head = await readHead(chunks);
@@ -75,7 +77,7 @@ export async function openInput(
   const bytes = await readAll(head, chunks);
   const read = format === undefined && isYamlName(path)
     ? await readYamlFile(bytes)
-    : await readWhole(bytes, format ?? (isProperties ? "properties" : undefined));
+    : await readWhole(bytes, format ?? (isProperties ? "properties" : undefined), bytesPerPair);
   const pairs = read.pairs.map((pair, index) => ({ pair: under(prefix, pair), place: index + 1 }));
   return { ...read, pairs, end: pairs.length };
 }
@@ -83,10 +85,18 @@ export async function openInput(
 /** The first bytes of a file of `raftkv snapshot save`. */
 const BACKUP_START = "RaftKVbk";
 
-async function readWhole(bytes: Uint8Array, format: Format | undefined): Promise<ReadText> {
+async function readWhole(
+  bytes: Uint8Array,
+  format: Format | undefined,
+  bytesPerPair = 0,
+): Promise<ReadText> {
   if (format === "yaml") {
     const { readYaml } = await import("./yaml.ts");
-    return { format, pairs: readYaml(decodeText(bytes)) };
+    const { MemoryBudget } = await import("./yaml_memory.ts");
+    const budget = new MemoryBudget();
+    const pairs = readYaml(decodeText(bytes), budget);
+    budget.take(pairs.length * bytesPerPair);
+    return { format, pairs };
   }
   if (format !== "properties") return readText(decodeText(bytes), format);
   const { text, ...decoding } = decodeProperties(bytes);

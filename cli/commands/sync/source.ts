@@ -27,6 +27,9 @@ export interface Source {
   leavesOut(key: string): boolean;
 }
 
+/** The memory of a plan for each key, with its garbage. */
+const PLAN_BYTES_PER_KEY = 800;
+
 type Contents = Folder & { readonly warnings: readonly string[] };
 
 /**
@@ -93,7 +96,11 @@ async function contentsOfFile(
   let leased = 0;
   try {
     const { openInput } = await import("../../sources/input.ts");
-    const input = await openInput(content, { format: given, path });
+    const input = await openInput(content, {
+      format: given,
+      path,
+      bytesPerPair: PLAN_BYTES_PER_KEY,
+    });
     for await (const { pair } of input.pairs) {
       if (isExcluded(pair.key)) leftOut.add(pair.key);
       else if (pair.isLeased === true) leased++;

@@ -1,4 +1,11 @@
-import { assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
+import {
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+  assertThrows,
+} from "@std/assert";
+import { openInput } from "../../../cli/sources/input.ts";
 import { readYaml } from "../../../cli/sources/yaml.ts";
 import { BadLine } from "../../../cli/failures.ts";
 import { run } from "../../../tools/run.ts";
@@ -116,4 +123,11 @@ Deno.test("nesting that overflows the stack is refused as such", () => {
   for (const text of [`a:\n${"- ".repeat(20_000)}1\nb: 1`, `a: ${"[".repeat(20_000)}`]) {
     assertThrows(() => read(text), BadLine, "nested too deeply");
   }
+});
+
+Deno.test("the memory that a caller needs for each pair counts against the bound", async () => {
+  const open = (bytesPerPair: number) =>
+    openInput(new Blob(["a: 1\nb: 2\n"]).stream(), { format: "yaml", bytesPerPair });
+  assertEquals((await open(2 ** 20)).end, 2);
+  await assertRejects(() => open(2 ** 30), Error, "YAML file");
 });
