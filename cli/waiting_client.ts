@@ -2,7 +2,7 @@
 
 import type { ConnectedClient } from "@raftkv/client";
 import type { Invocation } from "./command.ts";
-import { connectFor, endpointsOf } from "./connect/connection.ts";
+import { connectFor, endpointsOf, noteWait } from "./connect/connection.ts";
 import { printable } from "./terminal/printable.ts";
 
 /** The listeners of a command. */
@@ -40,7 +40,7 @@ export function connectWaiting(
   };
   const onError = (error: Error) => {
     // The client tells each cause once.
-    void invocation.output.note(`still trying: ${printable(error.message)}`);
+    noteWait(invocation, error);
     listeners.onError?.(error);
   };
   const client = connectFor(invocation, { isLong: true, onAllRefused, onError });

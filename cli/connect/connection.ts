@@ -81,12 +81,17 @@ export interface OutageNotes {
   start(): void;
 }
 
+/** Tells why a command waits. */
+export function noteWait({ output }: Invocation, { message }: Error): void {
+  void output.note(`still trying: ${printable(message)}`);
+}
+
 /** Returns the notes that tell why a command waits. */
-export function outageNotes({ output }: Invocation): OutageNotes {
+export function outageNotes(invocation: Invocation): OutageNotes {
   let hasStarted = false;
   return {
-    onError({ message }) {
-      if (hasStarted) output.note(`still trying: ${printable(message)}`).catch(() => {});
+    onError(error) {
+      if (hasStarted) noteWait(invocation, error);
     },
     start: () => hasStarted = true,
   };
