@@ -243,7 +243,8 @@ export function nullIfRefused(error: unknown): null {
   throw error;
 }
 
-function nullIfFailed(error: unknown): null {
+/** Returns null for any failure of a request. */
+export function nullIfFailed(error: unknown): null {
   if (error instanceof KvError) return null;
   throw error;
 }

@@ -60,17 +60,16 @@ export async function planSync(
     { unit: "keys compared" },
     (onProgress) => client.planRollback({ prefix, to: entries, onProgress }),
   );
-  const { put = [], left_out: leftOut = [], lacking = [] } = Object.groupBy(
-    plan.changes,
-    ({ key, past }) => past !== null ? "put" : source.leavesOut(key) ? "left_out" : "lacking",
+  const deletions = plan.changes.filter(({ kind }) => kind === "delete").map(({ key }) => key);
+  const leftOut = new Set(deletions.filter((key) => source.leavesOut(key)));
+  const changes = plan.changes.filter(({ key, kind }) =>
+    kind !== "delete" || (mayDelete && !leftOut.has(key))
   );
-  const meant = new Set(mayDelete ? [...put, ...lacking] : put);
-  const changes = plan.changes.filter((change) => meant.has(change));
   const wanted = new Set(entries.map(({ key }) => key));
   const skippedFiles = plan.skipped.filter(({ key }) => wanted.has(key));
   const spared: Skipped[] = [
     ...plan.skipped,
-    ...leftOut.map(({ key }) => ({ key, reason: "left_out" as const })),
+    ...Array.from(leftOut, (key) => ({ key, reason: "left_out" as const })),
   ];
   const transaction = new Batch(TRANSACTION);
   return {
@@ -79,7 +78,7 @@ export async function planSync(
     revision: plan.revision,
     changes,
     skipped: mayDelete ? spared : skippedFiles,
-    extra: mayDelete ? [] : lacking.map(({ key }) => key),
+    extra: mayDelete ? [] : deletions.filter((key) => !leftOut.has(key)),
     foreign: mayDelete ? [] : spared.map(({ key }) => key).filter((key) => !wanted.has(key)),
     isAtomic: changes.every((change) => transaction.maybeAdd(change)) &&
       transaction.size <= TRANSACTION.sizeMax,

@@ -40,8 +40,9 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
     ...forecast?.warnings ?? [],
   ].filter((warning) => typeof warning === "string");
   for (const warning of warnings) await output.note(warning);
+  const { deletions } = partsOf(plan);
   // A dry run fails too, so that the review of a change meets the limit before its merge.
-  checkDeletions(partsOf(plan).deletions.length, { deletionsMax, unit: "key" });
+  checkDeletions(deletions.length, { deletionsMax, unit: "key" });
   if (isDry || forecast === null) {
     if (output.isJson) await output.result({ json: { ...shown, warnings, written: 0 }, text: "" });
     return flags.has("check") && plan.hasDifference ? EXIT.failed : EXIT.ok;
@@ -49,7 +50,7 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
   const { refusal, phases, measured } = forecast;
   if (refusal !== null) throw new CommandFailure(`Nothing was changed: ${refusal.reason}`, refusal);
   // A script continues, unless it would delete without --yes.
-  if (canAnswer(invocation) || partsOf(plan).deletions.length > 0) {
+  if (canAnswer(invocation) || deletions.length > 0) {
     await confirm(invocation, {
       explanation: `This changes ${counted(plan.changes.length, "key")}.`,
     });

@@ -1,6 +1,7 @@
 // Finds the writes of others that the undo of a large sync would take back with its own.
 
-import { type Client, KvError } from "@raftkv/client";
+import type { Client } from "@raftkv/client";
+import { nullIfFailed } from "../../bulk/undo_check.ts";
 import type { SyncPlan } from "./plan.ts";
 import { namesOf } from "../../terminal/names.ts";
 import type { Synced } from "./write.ts";
@@ -15,12 +16,8 @@ export async function undoWarning(
     skipped.length + extra.length + foreign.length > 0
   );
   if (plan.isAtomic || hasCoauthor || !leavesAlone) return null;
-  const undo = await client.planRollback({ prefix: plan.source.prefix, to, until }).catch(
-    (error) => {
-      if (error instanceof KvError) return null;
-      throw error;
-    },
-  );
+  const undo = await client.planRollback({ prefix: plan.source.prefix, to, until })
+    .catch(nullIfFailed);
   const own = new Set(plan.changes.map(({ key }) => key));
   const others = undo?.changes.map(({ key }) => key).filter((key) => !own.has(key)) ?? [];
   if (others.length === 0) return null;

@@ -69,6 +69,7 @@ export function emptyFolderWarning(
   folders: readonly string[],
   deletions: readonly RollbackChange[],
 ): string | null {
+  if (folders.length === 0) return null;
   const affected = new Set(deletions.flatMap(({ key }) => withItsFolders(key)));
   const emptied = folders.filter((folder) => affected.has(folder));
   if (emptied.length === 0) return null;
