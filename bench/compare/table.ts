@@ -25,10 +25,15 @@ function ratiosTo(column: SystemName, { rounds }: Row): number[] | null {
   return own.slice(0, other.length).map((figure, round) => figure / other[round]!);
 }
 
-/** Returns the median of the rounds' ratios of RaftKV to another column; null if either is absent. */
-export function ratioTo(column: SystemName, row: Row): number | null {
+/** Returns RaftKV's advantage over another column in each round, as a share of that column's figure. */
+function gainsOver(column: SystemName, row: Row): number[] | undefined {
+  return ratiosTo(column, row)?.map((ratio) => row.unit === "1/s" ? ratio - 1 : 1 - ratio);
+}
+
+/** Returns the spread of the rounds' ratios of RaftKV to another column; null if either is absent. */
+export function ratioTo(column: SystemName, row: Row): Spread | null {
   const ratios = ratiosTo(column, row);
-  return ratios === null ? null : spreadOf(ratios).median;
+  return ratios === null ? null : spreadOf(ratios);
 }
 
 /** A smaller difference in a round decides nothing. */
@@ -39,7 +44,7 @@ const TIE_SHARE = 0.05;
  * round by more than 5%.
  */
 export function standingTo(column: SystemName, row: Row): "ahead" | "tie" | "behind" | null {
-  const gains = ratiosTo(column, row)?.map((ratio) => row.unit === "1/s" ? ratio - 1 : 1 - ratio);
+  const gains = gainsOver(column, row);
   if (gains === undefined) return null;
   if (gains.every((gain) => gain > TIE_SHARE)) return "ahead";
   return gains.every((gain) => gain < -TIE_SHARE) ? "behind" : "tie";
@@ -47,7 +52,7 @@ export function standingTo(column: SystemName, row: Row): "ahead" | "tie" | "beh
 
 const COLUMNS: readonly SystemName[] = ["RaftKV", "Baseline", "etcd", "Redis"];
 
-/** Formats the medians, and RaftKV's ratios to the baseline and to etcd, as Markdown. `≈` marks a tie. */
+/** Formats the medians, and compares RaftKV with the baseline and with etcd, as Markdown. */
 export function tableOf(rows: readonly Row[]): string {
   const columns = COLUMNS.filter((column) => rows.some(({ figures }) => column in figures));
   const others = columns.filter((column) => column === "Baseline" || column === "etcd");
@@ -55,12 +60,19 @@ export function tableOf(rows: readonly Row[]): string {
     row.work,
     row.unit,
     ...columns.map((column) => figure(row.figures[column]?.median)),
-    ...others.map((other) =>
-      (standingTo(other, row) === "tie" ? "≈ " : "") + (ratioTo(other, row)?.toFixed(2) ?? "")
-    ),
+    ...others.flatMap((other) => comparisonWith(other, row)),
   ]);
-  const head = ["Load", "Unit", ...columns, ...others.map((other) => `÷ ${other}`)];
-  return markdownOf(head, lines);
+  const comparisons = others.flatMap((other) => [`÷ ${other} (range)`, "Rounds won"]);
+  return markdownOf(["Load", "Unit", ...columns, ...comparisons], lines);
+}
+
+/** Returns two cells: the median ratio with its range, and the rounds in which RaftKV did better. */
+function comparisonWith(column: SystemName, row: Row): [ratio: string, won: string] {
+  const [ratio, gains] = [ratioTo(column, row), gainsOver(column, row)];
+  if (ratio === null || gains === undefined) return ["", ""];
+  const range = gains.length > 1 ? ` (${ratio.min.toFixed(2)} to ${ratio.max.toFixed(2)})` : "";
+  const won = gains.filter((gain) => gain > 0).length;
+  return [ratio.median.toFixed(2) + range, `${won} of ${gains.length}`];
 }
 
 /** Formats a table whose first two columns are words, and whose others are figures. */

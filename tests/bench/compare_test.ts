@@ -41,25 +41,37 @@ Deno.test("Samples become a row with the spread of each column", () => {
 });
 
 Deno.test("A ratio needs the rounds of both systems", () => {
-  assertEquals(ratioTo("etcd", ROW), 3);
+  assertEquals(ratioTo("etcd", ROW), { median: 3, min: 200 / 90, max: 400 / 110 });
   assertEquals(ratioTo("Redis", ROW), null);
   assertEquals(ratioTo("etcd", { ...ROW, rounds: {} }), null);
 });
 
 Deno.test("A ratio stays when the machine slows down in the middle round", () => {
   const rounds = { RaftKV: [90, 90, 45], Baseline: [100, 50, 50] };
-  assertEquals(ratioTo("Baseline", { ...ROW, rounds }), 0.9);
+  assertEquals(ratioTo("Baseline", { ...ROW, rounds })?.median, 0.9);
 });
 
-Deno.test("The table has a column for each system measured, and the ratio to etcd", () => {
-  const rows = [ROW, { ...ROW, work: "GET", figures: {}, rounds: {} }];
+Deno.test("The table has a column for each system measured, and the ratio to etcd with its range", () => {
+  const rows = [
+    ROW,
+    {
+      ...ROW,
+      work: "Pause",
+      unit: "ms",
+      rounds: { RaftKV: [50, 300, 400], etcd: [100, 100, 100] },
+    },
+    { ...ROW, work: "Once", rounds: { RaftKV: [300], etcd: [100] } },
+    { ...ROW, work: "GET", figures: {}, rounds: {} },
+  ];
   assertEquals(
     tableOf(rows).split("\n").map((line) => line.replaceAll(/ +/g, " ")),
     [
-      "| Load | Unit | RaftKV | etcd | ÷ etcd |",
+      "| Load | Unit | RaftKV | etcd | ÷ etcd (range) | Rounds won |",
       tableOf(rows).split("\n")[1]!,
-      "| PUT | 1/s | 300 | 100 | 3.00 |",
-      "| GET | 1/s | | | |",
+      "| PUT | 1/s | 300 | 100 | 3.00 (2.22 to 3.64) | 3 of 3 |",
+      "| Pause | ms | 300 | 100 | 3.00 (0.50 to 4.00) | 1 of 3 |",
+      "| Once | 1/s | 300 | 100 | 3.00 | 1 of 1 |",
+      "| GET | 1/s | | | | |",
     ],
   );
 });
