@@ -33,6 +33,14 @@ Deno.test("after an address, all clients that have waited may dial", async () =>
   assertEquals(answers.length, 2);
 });
 
+Deno.test("a lookup that cannot run holds back no dial", async () => {
+  const time = new VirtualTime();
+  const lookups = new StandInLookups(() => Promise.reject(new Error("No permission")), time);
+  lookups.suspect("http://n1.test");
+  await time.settle();
+  assertEquals(lookups.obstacleOf("http://n1.test"), null);
+});
+
 Deno.test("an address is never looked up", () => {
   const { answers, lookups } = standIns();
   for (const url of ["http://127.0.0.9:1", "http://[::1]:1"]) lookups.suspect(url);

@@ -38,3 +38,18 @@ Deno.test("the last address outlasts a silent name server, but not the end of it
     assertEquals(await found, code === "EAI_AGAIN" ? "old" : error);
   }
 });
+
+Deno.test("a failed first lookup ends every wait for it, and the next connection looks up again", () => {
+  const answers: Parameters<LookUp>[2][] = [];
+  const lookups = new SharedLookups((_, __, onDone) => answers.push(onDone), new VirtualTime());
+  const errors: (Error | null)[] = [];
+  const lookUp = () => lookups.lookup("n1.test", {}, (error) => errors.push(error));
+  lookUp();
+  lookUp();
+  const failure = Object.assign(new Error("EAI_AGAIN"), { code: "EAI_AGAIN" });
+  answers.pop()!(failure);
+  assertEquals(errors, [failure, failure]);
+  assertEquals(lookups.obstacleOf("https://n1.test"), null);
+  lookUp();
+  assertEquals(answers.length, 1);
+});

@@ -6,13 +6,25 @@ import { until } from "../../../support/harness/until.ts";
 import { HASTY, inRole, members, Nodes } from "../../../server/membership/joining_nodes.ts";
 import { raftkv, type Ran } from "../../fake_surroundings.ts";
 
+interface Gateway {
+  /** Whether the first change reaches the node. */
+  readonly isPassed?: boolean;
+  /** The node that answers reads at the gateway's URL after that change. */
+  readonly successor?: RunningNode;
+}
+
 /** Runs a command through a gateway that is gone from the first change on, which it may pass on. */
-async function runThrough(node: RunningNode, line: string, { isPassed = true } = {}): Promise<Ran> {
+async function runThrough(
+  node: RunningNode,
+  line: string,
+  { isPassed = true, successor }: Gateway = {},
+): Promise<Ran> {
   let isGone = false;
   const options = { port: 0, hostname: "127.0.0.1", onListen: () => {} };
   await using gateway = Deno.serve(options, async (request) => {
     if (request.headers.has("upgrade")) return new Response(null, { status: 400 });
-    if (!isGone && request.method === "GET") return await node.fetch(request);
+    const reader = isGone ? successor : node;
+    if (reader !== undefined && request.method === "GET") return await reader.fetch(request);
     if (!isGone && isPassed) {
       const response = await node.fetch(request);
       // A refusal for now, as of a learner that has not caught up, is not the end of the request.
@@ -67,6 +79,16 @@ Deno.test("the outcome stays unknown unless the members have changed as requeste
   assertEquals(lost.code, 3);
   assertEquals((await runThrough(first, "remove n9")).code, 3);
   assertEquals((await runThrough(first, "promote n1")).code, 3);
+});
+
+Deno.test("the members of another store do not confirm a change", async () => {
+  await using nodes = new Nodes();
+  const [first, other] = await Promise.all([nodes.start("a"), nodes.start("b")]);
+  await runThrough(first, `add ${nodes.deadUrl} --learner`);
+  const learner = (await members(first)).members.find(({ id }) => id !== "n1")!;
+  const gateway = { isPassed: false, successor: other };
+  const { code, stdout } = await runThrough(first, `remove ${learner.id}`, gateway);
+  assertEquals([code, stdout], [3, ""]);
 });
 
 Deno.test("a member reports its own removal", async () => {
