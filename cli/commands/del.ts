@@ -30,7 +30,7 @@ export const delCommand: Command = defineCommand({
   arity: [1, Infinity],
   flags: [
     { name: "prefix", summary: "delete all keys that start with KEY" },
-    { name: "dry-run", summary: "count the keys, and delete nothing" },
+    { name: "dry-run", summary: "count the keys without deleting them" },
     { name: "yes", summary: "do not ask for confirmation" },
   ],
   details: [

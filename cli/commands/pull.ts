@@ -16,7 +16,7 @@ export const pullCommand: Command = defineCommand({
       summary: "with --watch, wait until changes have paused for this long (default 500ms)",
     },
     { name: "delete", summary: "also delete the files that have no key" },
-    { name: "max-delete", value: "N", summary: "change nothing if more than N files would go" },
+    { name: "max-delete", value: "N", summary: "refuse a plan that deletes more than N files" },
     {
       name: "exclude",
       value: "PATTERN",

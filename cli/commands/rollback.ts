@@ -27,7 +27,7 @@ export const rollbackCommand: Command = defineCommand({
       name: "include-leased",
       summary: "also delete and overwrite keys that have a lease or TTL now, and may be locks",
     },
-    { name: "dry-run", summary: "list every change, and write nothing" },
+    { name: "dry-run", summary: "list every change without applying it" },
     { name: "yes", summary: "do not ask for confirmation" },
   ],
   details: [

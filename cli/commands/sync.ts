@@ -16,7 +16,7 @@ export const syncCommand: Command = defineCommand({
       value: "PATTERN",
       summary: "neither write nor delete names that match, as in .gitignore; may be repeated",
     },
-    { name: "dry-run", summary: "print the plan, and write nothing" },
+    { name: "dry-run", summary: "print the plan without applying it" },
     { name: "check", summary: "as --dry-run, but exit with 1 if there is a difference" },
     { name: "show-values", summary: "print the values in the plan, even secret ones" },
     { name: "format", value: "NAME", summary: "format of a single file (default: detected)" },

@@ -117,11 +117,11 @@ function differentContents({ nodes }: ClusterStatusAnswer): readonly Finding[] {
     remedy: difference.hasMajority
       ? `Keep the data directory of ${sides.slice(1).join(", ")}, which may hold the last good ` +
         "copy. Test the memory of the hosts, and then replace the outvoted side."
-      : "No side has a majority, so all keep serving. Start no missing voter yet: it may copy the " +
-        "wrong side and outvote the sound one. Save each side with raftkv snapshot save FILE --node " +
-        "URL, and find the wrong one by a diff of raftkv export --stale --node URL. Stop its nodes, " +
-        "as with systemctl stop raftkv. Only then start the others, and replace that side. " +
-        "If the rest is no majority, run raftkv recover on the sound side.",
+      : "No side has a majority, so all keep serving. Do not start a missing voter yet: it may copy " +
+        "the wrong side and outvote the sound one. Save each side with raftkv snapshot save FILE " +
+        "--node URL, and find the wrong one by a diff of raftkv export --stale --node URL. Stop its " +
+        "nodes, as with systemctl stop raftkv. Only then start the others, and replace that side. " +
+        "If the remaining nodes are not a majority, run raftkv recover on the sound side.",
   }];
 }
 

@@ -158,7 +158,7 @@ class Disk {
     const old = this.#find(name);
     if (old === null || old.isFile) return { old, nearestFolder, obstacles: [] };
     if (old.isSymlink) return { reason: "its file is a link" };
-    if (!old.isDirectory) return { reason: "its file is no regular one" };
+    if (!old.isDirectory) return { reason: "its file is not a regular file" };
     const obstacles = this.#target.mayDelete ? this.#emptied(name, deletions) : null;
     if (obstacles === null) return { reason: "a folder has its name" };
     return { old: null, nearestFolder, obstacles };

@@ -112,7 +112,9 @@ async function* candidatesFor(
 ): AsyncGenerator<Candidate> {
   const found = path === "-" ? null : await Deno.stat(path).catch(() => null);
   if (found?.isDirectory !== true) {
-    if (name !== undefined) throw new UsageError(`Cannot use --store: "${path}" is no directory`);
+    if (name !== undefined) {
+      throw new UsageError(`Cannot use --store: "${path}" is not a directory`);
+    }
     return yield { from: path, others: [] };
   }
   const all = await storesIn(path);

@@ -87,7 +87,7 @@ Deno.test("the advice in a dispute keeps the sound side, although the leader is 
   await until("n1 to lead", () => site.connect(n1).moveLeader("n1"));
   await n3.close();
   await flipBit(n1);
-  const advice = "Start no missing voter yet";
+  const advice = "Do not start a missing voter yet";
   await until("the advice", async () => (await health(n2, "--compare")).stdout.includes(advice));
   const exported = async ({ url }: RunningNode) =>
     JSON.parse((await raftkv(["export", "--stale", "--node", url])).stdout).value;
