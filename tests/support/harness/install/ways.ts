@@ -33,7 +33,7 @@ export const WAYS: readonly Way[] = [
     name: "git URL, command",
     lines: ['npm install -g --install-links --allow-git=all "git+file://$REPO"', "raftkv cluster"],
   },
-  { name: "git URL, npx", lines: ['npx --yes "git+file://$REPO" cluster'] },
+  { name: "git URL, npx", lines: ['npx --yes --allow-git=all "git+file://$REPO" cluster'] },
   { name: "one file", lines: ['cp "$REPO/dist/raftkv.js" .', "deno run -A raftkv.js cluster"] },
   { name: "npm, command", lines: [NPM_CLI, "raftkv cluster"] },
   { name: "npx", lines: [`npx --yes "file:${packed("cli")}" cluster`] },
