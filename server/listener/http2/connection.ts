@@ -16,6 +16,7 @@ import {
 import { type RequestHead, requestHeadOf, USUAL_HEAD_BYTES_MAX } from "./headers.ts";
 import { Http2Output } from "./output.ts";
 import { CallStream } from "./call_stream.ts";
+import { RequestQueue } from "./request_queue.ts";
 import { RequestStream } from "./request_stream.ts";
 import {
   type Http2Stream,
@@ -24,7 +25,6 @@ import {
   TIGHT_WINDOW_BYTES,
 } from "./stream.ts";
 import { isGrpc } from "../grpc.ts";
-import { isOfLease, isUrgent } from "../urgent_paths.ts";
 import { Pace, Semaphore } from "../../flow/mod.ts";
 import type { ByteStream, Timer } from "../../host/host.ts";
 import { runSteps, type Steps } from "../../steps.ts";
@@ -37,20 +37,7 @@ export class Http2Connection implements Connection {
   readonly #output: Http2Output;
   readonly #hpack = new HpackDecoder();
   readonly #streams = new Map<number, Http2Stream>();
-  /** The requests that wait for their handler. */
-  readonly #waiting = new Set<Http2Stream>();
-  /** The probes and renewals that wait for their handler. */
-  readonly #urgent = new Set<Http2Stream>();
-  /** The grants and revocations of leases that have not begun. No renewal overtakes them. */
-  readonly #ofLeases = new Set<Http2Stream>();
-  /** The number of requests that wait for their turn. One whose client has reset its stream still counts. */
-  #awaitingTurn = 0;
-  #onAllAdmitted: () => void = () => {};
-  /** Whether the connection has had a probe or a renewal, so that its next one must be read at once. */
-  #hasUrgent = false;
-  /** The number of handlers at work. One whose client has reset its stream still counts. */
-  #handling = 0;
-  #isDispatchDue = false;
+  readonly #requests: RequestQueue;
   #lastId = 0;
   /** The fields of the last request, which the next one may repeat. */
   #last: { readonly fields: readonly Field[]; readonly head: RequestHead } | null = null;
@@ -79,6 +66,10 @@ export class Http2Connection implements Connection {
       Math.floor(heldBytesMaxOf(options.budget) / WINDOWS),
     );
     this.#output = new Http2Output(socket, { clock, onWritten: () => this.#pump() });
+    this.#requests = new RequestQueue({
+      ...options,
+      isWanted: ({ id }) => this.#streams.has(id) && this.#isReading,
+    });
     this.#owner = {
       ...options,
       output: this.#output,
@@ -87,7 +78,7 @@ export class Http2Connection implements Connection {
       admittedBodies: new Semaphore(ADMITTED_BYTES_MAX),
       streamWindowBytes: NARROW_WINDOW_BYTES,
       heldBytes: 0,
-      onRequest: (stream) => this.#onRequest(stream),
+      onRequest: (stream) => this.#requests.add(stream),
       onClosed: (stream) => this.#onClosed(stream),
       terminate: () => this.terminate(),
     };
@@ -107,6 +98,11 @@ export class Http2Connection implements Connection {
     );
     for (const { deadlineMs } of this.#streams.values()) firstMs = Math.min(firstMs, deadlineMs);
     return firstMs;
+  }
+
+  /** Whether the client's frames still count. */
+  get #isReading(): boolean {
+    return this.#state !== "ended" && !this.#isBroken;
   }
 
   /** A call may be silent for days, so only a ping tells that the machine of its client is gone. */
@@ -130,11 +126,11 @@ export class Http2Connection implements Connection {
     const pace = new Pace(() => this.#owner.clock.nowMs);
     try {
       for (let workBytes = 0, wasSmall = false;;) {
-        if (this.#state !== "ended" && !this.#isBroken) this.#readFrames(reader);
-        if (wasSmall && this.#awaitingTurn > 0 && !this.#hasUrgent) await this.#letRequestsGather();
+        if (this.#isReading) this.#readFrames(reader);
+        if (wasSmall && this.#requests.mayRest) await this.#requests.rest();
         // A client that does not read must not be able to ask for more.
         if (this.#output.sizeBytes > UNREAD_BYTES_MAX) await this.#output.flushed;
-        const isEnded = this.#state === "ended" || this.#isBroken;
+        const isEnded = !this.#isReading;
         const sizeBytes = await this.#socket.read(isEnded ? DISCARDED : reader.space());
         if (sizeBytes === null) return;
         if (!isEnded) reader.received(sizeBytes);
@@ -167,7 +163,7 @@ export class Http2Connection implements Connection {
       if (blocked.has(stream) && this.#output.windowBytes === 0) return this.terminate();
       stream.expire();
     }
-    this.#dispatch();
+    this.#requests.dispatch();
   }
 
   close(): void {
@@ -179,15 +175,14 @@ export class Http2Connection implements Connection {
     this.#state = "ended";
     this.#linger?.cancel();
     this.#linger = null;
-    this.#onAllAdmitted();
+    this.#requests.endRest();
     end(this.#socket);
     this.#closeStreams();
   }
 
   /** Closes all streams. Thousands of them are closed in slices. */
   #closeStreams(): void {
-    this.#waiting.clear();
-    this.#urgent.clear();
+    this.#requests.clear();
     void runSteps(closeAll(this.#streams.values()), this.#owner.host);
   }
 
@@ -207,20 +202,6 @@ export class Http2Connection implements Connection {
     for (const stream of this.#streams.values()) stream.onNarrowed();
   }
 
-  /**
-   * Rests until no request waits for its turn, or for a moment. Further requests could only wait, too, and
-   * to read each by itself would take most of an overloaded node's time.
-   */
-  #letRequestsGather(): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = this.#owner.host.clock.setTimer(GATHER_MS_MAX, resolve);
-      this.#onAllAdmitted = () => {
-        timer.cancel();
-        resolve();
-      };
-    });
-  }
-
   #readFrames(reader: FrameReader): void {
     try {
       for (let frame = reader.next(); frame !== null; frame = reader.next()) this.#onFrame(frame);
@@ -232,7 +213,7 @@ export class Http2Connection implements Connection {
     }
     this.#fitWindows();
     this.#pump();
-    this.#dispatch();
+    this.#requests.dispatch();
   }
 
   #onFrame(frame: Frame): void {
@@ -268,7 +249,7 @@ export class Http2Connection implements Connection {
       ? this.#last.head
       : requestHeadOf(fields, this.#owner.limits.headerBytesMax);
     this.#last = head !== null && head.sizeBytes <= USUAL_HEAD_BYTES_MAX ? { fields, head } : null;
-    const isFull = Math.max(this.#streams.size, this.#awaitingTurn) >= STREAMS_MAX;
+    const isFull = Math.max(this.#streams.size, this.#requests.awaitingTurn) >= STREAMS_MAX;
     if (head === null || this.#state !== "open" || isFull) {
       const code = head === null ? ERROR.protocol : ERROR.refusedStream;
       return this.#output.control({ type: FRAME.reset, streamId: id }, [code]);
@@ -329,92 +310,13 @@ export class Http2Connection implements Connection {
     return this.#streams.get(id);
   }
 
-  /** Lets a request wait for its turn on the node, and then for a handler of the connection. */
-  #onRequest(stream: Http2Stream): void {
-    const { path, headers } = stream;
-    const wantsPriority = isUrgent(path);
-    if (wantsPriority) this.#hasUrgent = true;
-    else if (isOfLease(path)) this.#ofLeases.add(stream);
-    const overtakes = wantsPriority && this.#ofLeases.size === 0;
-    const enqueue = () => {
-      // Only a call has a deadline that its client keeps. A request's time begins with its handler.
-      if (stream instanceof CallStream && this.#handling + this.#waiting.size >= HANDLERS_MAX) {
-        stream.queuedAtMs = this.#owner.host.clock.nowMs();
-      }
-      (overtakes ? this.#urgent : this.#waiting).add(stream);
-    };
-    const turn = this.#owner.turnOf?.({ headers, isUrgent: overtakes }) ?? null;
-    if (turn === null) return enqueue();
-    this.#awaitingTurn++;
-    void turn.then((waitedMs) => {
-      if (--this.#awaitingTurn === 0) this.#onAllAdmitted();
-      if (!this.#streams.has(stream.id) || this.#state === "ended" || this.#isBroken) return;
-      stream.waitedMs = waitedMs;
-      enqueue();
-      this.#dispatch();
-    });
-  }
-
-  /** Starts the handlers of the waiting requests: at once, or in slices if they are a burst. */
-  #dispatch(): void {
-    if (this.#urgent.size > 0) this.#startUrgent();
-    if (this.#waiting.size > BURST_REQUESTS) this.#dispatchInSlices();
-    else this.#startHandlers();
-  }
-
-  /** Lets probes and renewals overtake. They have a few handlers of their own. */
-  #startUrgent(): void {
-    const handlersMax = Math.min(HANDLERS_MAX, this.#handling) + URGENT_HANDLERS_MAX;
-    for (const stream of this.#urgent) {
-      if (this.#handling >= handlersMax) return;
-      this.#urgent.delete(stream);
-      this.#start(stream);
-    }
-  }
-
-  #dispatchInSlices(): void {
-    const hasWork = (this.#waiting.size > 0 && this.#handling < HANDLERS_MAX) ||
-      (this.#urgent.size > 0 && this.#handling < HANDLERS_MAX + URGENT_HANDLERS_MAX);
-    if (!hasWork || this.#isDispatchDue) return;
-    this.#isDispatchDue = true;
-    this.#owner.host.scheduler.defer(() => {
-      this.#isDispatchDue = false;
-      this.#startUrgent();
-      this.#startHandlers();
-      this.#dispatchInSlices();
-    }, "prompt");
-  }
-
-  #startHandlers(): void {
-    const handlersMax = Math.min(HANDLERS_MAX, this.#handling + BURST_REQUESTS);
-    for (const stream of this.#waiting) {
-      if (this.#handling >= handlersMax) return;
-      this.#waiting.delete(stream);
-      this.#start(stream);
-    }
-  }
-
-  #start(stream: Http2Stream): void {
-    this.#ofLeases.delete(stream);
-    this.#handling++;
-    stream.respond().then(this.#onResponded);
-  }
-
-  readonly #onResponded = (): void => {
-    this.#handling--;
-    // Handlers that end at once would start all the waiting ones in one turn.
-    this.#dispatchInSlices();
-  };
-
   #pump(): void {
     for (const stream of this.#owner.blocked) stream.pump();
   }
 
   #onClosed(stream: Http2Stream): void {
     this.#streams.delete(stream.id);
-    this.#waiting.delete(stream);
-    this.#urgent.delete(stream);
-    this.#ofLeases.delete(stream);
+    this.#requests.delete(stream);
     if (this.#streams.size > 0) return;
     this.waitingSinceMs = this.#owner.clock.nowMs;
     if (this.#state === "closing") void this.#end();
@@ -453,11 +355,6 @@ const WINDOWS = 256;
 const WINDOW_BYTES_MIN = 131_072;
 /** Twice the largest body. */
 const ADMITTED_BYTES_MAX = 6_291_456;
-/** Most requests that are handled, or whose response is unsent, at a time. Further ones wait. */
-const HANDLERS_MAX = 128;
-const URGENT_HANDLERS_MAX = 32;
-/** Most handlers that start together. */
-const BURST_REQUESTS = 64;
 const LARGE_RESPONSES_MAX = 4;
 /** At most a quarter of a window, since clients renew it when half is used. */
 const RESERVED_BYTES = 1_048_576;
@@ -465,6 +362,5 @@ const UNREAD_BYTES_MAX = 524_288;
 /** Most bytes of one connection in one turn of the event loop. */
 const TURN_BYTES = 32_768;
 const SMALL_READ_BYTES = 2_048;
-const GATHER_MS_MAX = 500;
 const LINGER_MS = 500;
 const DISCARDED = new Uint8Array(PAYLOAD_BYTES_MAX);

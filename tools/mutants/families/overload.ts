@@ -126,7 +126,7 @@ export const OVERLOAD: readonly Mutant[] = [
   {
     row: "own 434",
     bug: "a connection with renewals is read less often",
-    file: "server/listener/http2/connection.ts",
+    file: "server/listener/http2/request_queue.ts",
     anchor: " && !this.#hasUrgent",
     replacement: "",
     killer: {
