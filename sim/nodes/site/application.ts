@@ -1,27 +1,29 @@
-// The software that the machines of a site run: the key-value store, or a program with its own state machine.
+// The software that the simulated machines run. This file defines the interface, and implements it
+// for the key-value store. `../program/bank_program.ts` implements it for a program with its own
+// state machine. Machines, the operator and the checks use it, so they work with either.
 
 import { startNodeOn, type StoreNode } from "@raftkv/server/internal";
 import type { PlainClient } from "../clients/plain_client.ts";
 import type { Machine } from "./machine.ts";
 import type { NodeStart } from "./node_run.ts";
 
-/** Starts nodes, and asks them whether they serve. Its requests reject with a `Failure`. */
+/** Starts nodes, and tests whether they serve. A failed request rejects with a `Failure`. */
 export interface Application {
   /** The token that the operator needs, if any. */
   readonly token?: string;
   /** Starts the node of a machine. */
   start(machine: Machine, options: NodeStart): Promise<StoreNode>;
-  /** Reads linearizably at the machine of the client. */
+  /** Makes a linearizable read at the node that `client` talks to. */
   read(client: PlainClient): Promise<unknown>;
-  /** Writes and reads at a machine, in the time of its client. */
+  /** Makes a write and then a read at the node of `machine`, which `client` talks to. */
   probe(client: PlainClient, machine: Machine): Promise<unknown>;
 }
 
-/** `raftkv serve`. */
+/** The key-value store, as `raftkv serve` runs it. */
 export const STORE: Application = {
   start: (_, { host, config, ...options }) => startNodeOn(host, config, options),
   read: (client) => client.get("ready"),
-  // A deletion is a write that a full store takes, too.
+  // The write is a deletion, because even a full store accepts that.
   probe: (client) => client.request("DELETE", "/v1/kv/probe").then(() => client.get("probe")),
 };
 

@@ -1,8 +1,10 @@
-// The configurations of a cluster that may decide an election, as an observer of all nodes knows them.
+// Tracks the Raft configurations that may decide an election, by observing all nodes. These are the
+// newest committed configuration and every later one that a log has held, since a node uses a
+// configuration before it commits. The checks and the operator ask it which nodes form a quorum.
 
 import { type Configuration, isJoint, type NodeId } from "@raftkv/core/raft";
 
-/** The configuration of one node, and the index at which it is in force. */
+/** The current configuration of one node, with the log index from which it applies. */
 export interface Membership {
   readonly index: number;
   readonly isCommitted: boolean;
@@ -23,7 +25,7 @@ export class Configurations {
     return this.#committed.configuration;
   }
 
-  /** Takes the configuration of a node. Returns whether it is a newly committed one. */
+  /** Records the configuration of a node. Returns whether it is a newly committed one. */
   observe(membership: Membership): boolean {
     const { index, isCommitted, configuration } = membership;
     if (index <= this.#committed.index || configuration.members.length === 0) return false;
@@ -41,7 +43,7 @@ export class Configurations {
     return [this.committed, ...this.#uncommitted.keys()];
   }
 
-  /** Whether a member votes, and no change of the voters is half done. */
+  /** Whether a member is a voter of the committed configuration, and that is not a joint one. */
   isSettledVoter(id: NodeId | null): boolean {
     return id !== null && !isJoint(this.committed) && this.committed.voters.includes(id);
   }

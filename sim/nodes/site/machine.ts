@@ -1,10 +1,12 @@
-// A machine with a disk, settings and a service manager, on which a node runs again and again. It
-// checks the reports and the exits of that node.
+// A simulated machine, with a disk, a clock, settings and a service manager like systemd. Faults
+// and the operator start, stop and kill its node. The machine checks the events that the node
+// reports, and the reason for each exit.
 //
 // I61: A node reports no internal error and no failed backup, and does not exit without a cause. An
-// exit for a full disk breaks I34, and one as a removed or doubled member breaks I56.
+// exit for a full disk breaks I34, and an exit because the node believes that it was removed or
+// runs twice breaks I56.
 //
-// I75: A node reports no different contents.
+// I75: A node does not report that members have different contents at the same log index.
 //
 // A violation:
 // 1. A peer closes its connection in the middle of a frame.
@@ -13,14 +15,17 @@
 //
 // Exceptions:
 // - A node may report an injected I/O error, and exit for it. Its service manager starts it again.
-// - Once `full-disk` has begun, a node may report a full disk, and may exit for it during a start.
+// - Once the fault `full-disk` has begun, a node may report a full disk, and may exit for it during
+//   a start.
 // - A node may skip a backup once `small-disk`, `full-disk` or `damaged-backup` has begun. It may
 //   report a backup that the run has damaged.
 // - A procedure may announce an exit or a report, in `expectedErrors` and `expectedReport`. The
 //   decision to remove or replace a member does so.
-// - A stray may be refused. So may an empty node that has old settings or has met a stray. Only the
-//   class of the error is checked, and not its words.
-// - Contents may differ once a bit has flipped in memory, or a term has begun twice after a breach.
+// - A stray, which is a node whose data directory does not belong to the current store, may exit
+//   because it is refused. So may an empty node that has old settings or has connected to a stray.
+//   Only the class of the error is checked, and not its message.
+// - Contents may differ once a bit has flipped in memory, or once a term has had two leading
+//   processes after a mistake that breaks Raft's assumptions.
 
 import type { Configuration, NodeId } from "@raftkv/core/raft";
 import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
@@ -47,12 +52,12 @@ export const DATA = "/var/lib/raftkv";
 /** The secret of every cluster. */
 export const SECRET = "the-secret-of-a-simulated-cluster";
 
-/** The surroundings of a machine. */
+/** What a machine needs from its `VirtualCluster`. */
 export interface Surroundings {
   readonly world: World;
   readonly network: Network;
   readonly plan: Plan;
-  /** The faults and procedures that have begun. */
+  /** The names of the faults and procedures that have begun. */
   readonly begun: ReadonlySet<string>;
   readonly application: { start(machine: Machine, options: NodeStart): Promise<StoreNode> };
   /** The settings that all machines share. */
@@ -61,33 +66,33 @@ export interface Surroundings {
   readonly storeName: string;
   /** Whether members may have different contents at one index. */
   readonly mayContentsDiffer: boolean;
-  /** Begins to observe the node of a machine, before its first turn. */
+  /** Attaches the checks to the node of a machine, before the node's event loop starts. */
   onStarted(machine: Machine, parts: LoopParts): void;
   /** Returns the stray nodes that a process has connected to. */
   straysMetBy(process: Process): readonly NodeRun[];
 }
 
-/** A data directory outside its machine, and what the observer knew of it. */
+/** A copy of a data directory, with what the simulator knew about it when it was copied. */
 export interface Volume extends Pick<Machine, "nodeId" | "configuration" | "isStray"> {
   readonly files: readonly FileCopy[];
-  /** The least revision that its node must still know. */
+  /** The lowest revision that a node on this copy may show to readers. */
   readonly revision: number;
-  /** Whether a fault has ever damaged it. */
+  /** Whether a fault has ever damaged the directory. */
   readonly wasDamaged: boolean;
 }
 
-/** A machine of the site. */
+/** One simulated machine, which runs at most one node at a time. */
 export class Machine {
   readonly name: string;
   readonly drive: Drive;
   readonly clock = new HardwareClock();
-  /** The scheduled backups on it. */
+  /** The checker of the scheduled backups on this machine's disk. */
   readonly backups: BackupShelf;
   /** Its IP address. */
   address: string;
-  /** Its own settings, which the next start reads. */
+  /** The settings of this machine alone. They override the shared ones, from the next start on. */
   flags: Flags = {};
-  /** The memory that the next start finds. */
+  /** The size of the machine's memory, from the next start on. */
   memoryBytes: number = 2 ** 30;
   /** The running process, or null. */
   run: NodeRun | null = null;
@@ -95,25 +100,34 @@ export class Machine {
   isEnabled = false;
   /** The member whose data is on the disk; null until a node has run on it. */
   nodeId: NodeId | null = null;
-  /** The last configuration that its node had. */
+  /** The last Raft configuration that its node had. */
   configuration: Configuration | null = null;
   /** The state that its node must still have after a restart. */
   past = new PastState(0);
-  /** The errors with which its node may exit: their names, or a name and the start of a message. */
+  /** The errors with which the node may exit. Each is a prefix of the text `Name: message`. */
   expectedErrors: readonly string[] = [];
-  /** The words of the failure that the operator expects its node to report, if any. */
+  /** A text that makes a reported internal error or failed backup acceptable if it contains it. */
   expectedReport: string | null = null;
-  /** Whether its data directory is not one of the present store, so that nothing it holds counts. */
+  /**
+   * Whether the data directory does not belong to the current store, so its state does not count.
+   */
   isStray = false;
-  /** Whether its settings may not fit an empty directory, so that its node may refuse to start. */
+  /**
+   * Whether the settings may be wrong for an empty data directory, so the node may refuse to start.
+   */
   hasOldSettings = false;
   /** Whether a fault has damaged its data directory, and the repair has not ended. */
   isDamaged = false;
-  /** Whether its last process has ended with an error. */
+  /**
+   * Whether the last process has exited with an error after which the service manager does not
+   * restart it.
+   */
   hasFailed = false;
   /** The factor by which its processor is slower than usual. */
   #slowness = 1;
-  /** The process that has exited with code 1, until the service manager starts the next. */
+  /**
+   * The process that has exited for a disk fault and awaits its restart. Null cancels the restart.
+   */
   #restart: Process | null = null;
   readonly #site: Surroundings;
   readonly #dice: Dice;
@@ -133,7 +147,7 @@ export class Machine {
     return `http://${this.address}:${PORT}`;
   }
 
-  /** Whether its node runs, with no fault of the machine. */
+  /** Whether the node runs, is not paused, and has neither a disk fault nor a slow processor. */
   get isHealthy(): boolean {
     return this.run?.process.isPaused === false && this.drive.extraMs === 0 && !this.drive.isFull &&
       this.drive.syncMs === this.#site.plan.syncMs && this.drive.fails === null &&
@@ -146,7 +160,7 @@ export class Machine {
     if (this.run !== null) this.run.process.workMs = this.#site.plan.workMs * factor;
   }
 
-  /** Enables the service, and starts the node unless it runs. */
+  /** Enables the service, and starts the node unless it is already running. */
   start(): void {
     this.isEnabled = true;
     if (this.run !== null) return;
@@ -320,7 +334,7 @@ export class Machine {
   }
 }
 
-/** The errors of a node that finds no place with its settings. */
+/** The errors of a node that cannot join or found a cluster with its settings. */
 const REFUSALS = ["NotAMemberError", "JoinRefusedError", "ConfigError"];
 
 /** `RestartSec` of deploy/raftkv.service. */

@@ -1,4 +1,5 @@
-// One process of a real node, from its start to its exit.
+// One process of a real node, from its start to its exit. `Machine` creates one for each start. The
+// object also collects what the simulator observes of that process, for the checks.
 
 import type { NodeStatus } from "@raftkv/core/raft";
 import type { NodeConfig, NodeEvent } from "@raftkv/server";
@@ -10,7 +11,7 @@ export type Exit =
   | { readonly kind: "stopped" | "crashed" }
   | { readonly kind: "failed"; readonly error: unknown };
 
-/** All that the start of a node takes. */
+/** Everything that is needed to start a node. */
 export interface NodeStart extends HostedStartOptions {
   readonly host: Host;
   readonly config: NodeConfig;
@@ -28,36 +29,39 @@ export interface NodeRunOptions {
   readonly onExit: (exit: Exit) => void;
 }
 
-/** Does for a node what `raftkv serve` does. */
+/** Starts a node and runs it until it stops or fails, as `raftkv serve` does. */
 export class NodeRun {
   readonly process: Process;
   /** The node; null while it starts. */
   node: StoreNode | null = null;
   /** The node's status after the last event; null while it starts. */
   status: NodeStatus | null = null;
-  /** The last reason that the node has given for waiting. */
+  /** The last reason that the node has reported for waiting to join or to be promoted. */
   waitsFor: string | null = null;
-  /** The peers that it has a link to. */
+  /** The peers to which the node has an open link. */
   readonly peers = new Set<string>();
-  /** The peers whose clocks it reports as different from its own. */
+  /** The peers whose clocks the node reports as different from its own. */
   readonly skewedPeers = new Set<string>();
-  /** Its reports of stalls, and of the end of its own leaderships. */
+  /** The events in which the node reported a stall, or its reason for stepping down as leader. */
   readonly troubles: NodeEvent[] = [];
-  /** Whether it has reported damaged data, and no repair yet. */
+  /** Whether the node has reported damaged data, and has not reported a repair since. */
   lacksData = false;
-  /** Whether it has reported a failure of its disk. */
+  /** Whether the node has reported an error that an injected disk fault caused. */
   hasDiskFailed = false;
-  /** The time in which it was not paused and had a sound disk and processor. */
+  /**
+   * The total time for which the node has run without a fault of its machine, until it began to
+   * stop.
+   */
   healthyMs = 0;
-  /** The number of snapshots that it has received. */
+  /** The number of snapshots that the node has installed from a leader. */
   installs = 0;
-  /** The times of the writes of plain clients that it has acknowledged. */
+  /** The start and end of each write that the node has acknowledged to a client without retries. */
   readonly plainWrites: { readonly startMs: number; readonly endMs: number }[] = [];
-  /** Whether it has served a stale read. */
+  /** Whether the node has served a stale read to a client without retries. */
   hasServedState = false;
-  /** The last time at which it was seen running. */
+  /** The last time at which the simulator saw the node running. */
   seenMs = 0;
-  /** Whether it was told to stop, or is about to exit for a failure. */
+  /** Whether the node was told to stop, or has failed and is about to exit. */
   isStopping = false;
   readonly #options: NodeRunOptions;
   readonly #start = new AbortController();
@@ -77,7 +81,7 @@ export class NodeRun {
     });
   }
 
-  /** The settings with which it has started. */
+  /** The settings with which the node has started. */
   get config(): NodeConfig {
     return this.#options.config;
   }

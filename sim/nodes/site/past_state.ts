@@ -1,17 +1,23 @@
-// The state that a node had, and therefore owes to its readers after a start.
+// Tracks how much state a node must still have after a restart on the same data directory.
+// `../clients/node_checks.ts` compares stale reads and new watches with it (I57).
+//
+// After a clean stop, the node must have every revision that it had applied. After a crash or a
+// failure, it may lack those of the last 1.5 seconds in which its machine had no fault.
 
 import type { DiskLedger } from "../checks/disk_ledger.ts";
 import type { Exit, NodeRun } from "./node_run.ts";
 
 /** Follows the processes that run on one data directory. */
 export class PastState {
-  /** All that its store has called durable; null until a node has run on it. */
+  /**
+   * The record of all writes that storage has reported as durable. Null until a node has run here.
+   */
   ledger: DiskLedger | null = null;
   /** Whether the directory is the copy of one that a fault has damaged. */
   beganDamaged = false;
   #revision: number;
   #isKept = false;
-  /** The revisions that the running process has applied, with the time for which it had been healthy. */
+  /** Each revision that the running process has reached, with its `healthyMs` at that moment. */
   #applied: { readonly healthyMs: number; readonly revision: number }[] = [];
 
   /** @param revision The revision of the store when the directory was new. */
@@ -19,17 +25,21 @@ export class PastState {
     this.#revision = revision;
   }
 
-  /** The least revision that a stale read or a new watch may show. */
+  /** The lowest revision that a stale read or a new watch may show. */
   get revision(): number {
     return this.#revision;
   }
 
-  /** Whether the last process stopped cleanly with a state, so that the next one needs no quorum. */
+  /**
+   * Whether the next process must serve stale reads without a quorum. That is so if the last one
+   * served a stale read and stopped cleanly, its disk was not full, and the directory was never
+   * damaged.
+   */
   get isKept(): boolean {
     return this.#isKept && this.ledger?.wasDamaged !== true;
   }
 
-  /** Notes the revision of the running process. */
+  /** Records the revision that the running process has applied. */
   observe({ healthyMs, status }: NodeRun): void {
     const revision = status?.revision ?? 0;
     if (revision > (this.#applied.at(-1)?.revision ?? 0)) {
@@ -37,7 +47,7 @@ export class PastState {
     }
   }
 
-  /** Takes over what a process has left. */
+  /** Works out what the next process must still have, when a process exits. */
   onExit(
     run: NodeRun,
     { exit, isDiskFull }: { readonly exit: Exit; readonly isDiskFull: boolean },
@@ -46,11 +56,11 @@ export class PastState {
     const keptMs = isClean ? Infinity : run.healthyMs - LOST_MS_MAX;
     const last = this.#applied.findLast(({ healthyMs }) => healthyMs <= keptMs);
     this.#revision = Math.max(this.#revision, last?.revision ?? 0);
-    // A full disk may have refused the last entries, or their record.
+    // A full disk may have refused the last entries, or the record that they were committed.
     this.#isKept = isClean && run.hasServedState && !isDiskFull;
     this.#applied = [];
   }
 }
 
-/** The time before a crash whose entries a node may forget. */
+/** A node may forget the revisions that it applied within this much healthy time before a crash. */
 const LOST_MS_MAX = 1_500;

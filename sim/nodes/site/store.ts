@@ -1,5 +1,6 @@
-// One store, from its first start or restore until the next disaster, as an observer of all its
-// nodes knows it.
+// What the simulator knows about one store, by observing all its nodes after each event. A store
+// lasts from its first start, restore or recovery until a disaster destroys it. `VirtualCluster`
+// feeds this class, which checks two rules.
 //
 // I1: A term has at most one leader.
 //
@@ -11,8 +12,9 @@
 // 3. B has lost its vote although it has its data, which breaks I56.
 //
 // Exceptions:
-// - Neither rule holds after a breach, which breaks Raft's assumptions. The store then only notes
-//   whether a term has begun twice.
+// - Neither rule holds after a breach: an operator's mistake that breaks Raft's assumptions, such
+//   as starting a node on an old copy of its disk. The class then only records whether two
+//   processes have led in one term.
 
 import {
   type Configuration,
@@ -28,14 +30,17 @@ import { Configurations, type Membership } from "./configurations.ts";
 
 /** Checks leaders and changes of the voters as they happen. */
 export class Store {
-  /** Its name in messages, which no other store has. */
+  /** The unique name of the store, for messages. */
   readonly name: string;
-  /** The URL of its first member, if that began alone and empty. */
+  /** The URL of the first member, if that member founded the store alone and without data. */
   soleFounderUrl: string | null = null;
   readonly configurations: Configurations;
   /** The checker of Raft's invariants for its nodes. */
   readonly history = new RaftHistory();
-  /** The members that the operator has given up: removed, replaced, or without their disk. */
+  /**
+   * The members that may lose their vote: the operator removes or replaces them, or their disk is
+   * lost.
+   */
   readonly dismissed = new Set<NodeId | null>();
   /** The highest revision that any node has applied. */
   revision = 0;
@@ -43,13 +48,15 @@ export class Store {
   restoredRevision: number | null = null;
   /** The highest term that has had a leader. */
   term = 0;
-  /** Whether all its founders have been seen with a leader. */
+  /** Whether all founders have been seen to know a leader. */
   isSetUp = false;
-  /** Whether a mistake has broken Raft's assumptions, so that only the weaker promise holds. */
+  /** Whether a mistake has broken Raft's assumptions, so that acknowledged writes may be lost. */
   isBreached = false;
-  /** Whether two processes have led in one term. Logs that seem to match may then have different entries. */
+  /**
+   * Whether two processes have led in one term. Entries with equal index and term may then differ.
+   */
   hasTermBegunTwice = false;
-  /** The ids under which a data directory has joined it. */
+  /** The member ids that a node of this store has already used. */
   readonly #claimed = new Set<NodeId>();
   readonly #world: World;
   readonly #leaders = new Map<number, { readonly id: NodeId; readonly run: unknown }>();
@@ -60,7 +67,11 @@ export class Store {
     this.configurations = new Configurations(first);
   }
 
-  /** Whether the store has a place for this node on a new data directory. */
+  /**
+   * Whether the store expects a node with this id and URL to start on an empty data directory. A
+   * voter's id must be unused. A learner must have its listed URL, and its id must be unused or not
+   * yet tied to a directory.
+   */
   awaits({ id, url }: Member): boolean {
     return this.configurations.all.some(({ members, learners }) => {
       const member = members.find((each) => each.id === id);
@@ -71,7 +82,8 @@ export class Store {
   }
 
   /**
-   * Records the state of a node after an event. `run` tells its process from others with its id.
+   * Records the state of a node after an event. `run` identifies the process, since clones and
+   * restarts share an id.
    */
   observe(
     { id, role, term, revision, appliedIndex }: NodeStatus,

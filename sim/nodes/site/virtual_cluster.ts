@@ -1,4 +1,11 @@
-// The machines of a run, and the turns of those who act on them.
+// The simulated cluster, which the code calls the site: its machines, its network and its current
+// store. Faults, the operator and the checks all act on it. After each event it records the status
+// of every node.
+//
+// It also keeps those actors from disturbing each other. A check or procedure that needs exclusive
+// control calls `hold`. All others await `turn` before they change a machine or the network.
+//
+// A stray is a node whose data directory does not belong to the current store.
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { configurationOf, type Member, type NodeId } from "@raftkv/core/raft";
@@ -17,7 +24,7 @@ import { DATA, type Flags, Machine } from "./machine.ts";
 import type { NodeRun } from "./node_run.ts";
 import { Store } from "./store.ts";
 
-/** The quota of every node, unless it has a smaller one. */
+/** The value of `--quota-bytes` for every node, unless a procedure sets a smaller one. */
 export const QUOTA_BYTES = 1_572_864;
 
 /** A cluster of real nodes on virtual machines. */
@@ -34,19 +41,22 @@ export class VirtualCluster {
   flags: Flags;
   /** The present store. */
   store: Store;
-  /** The faults and procedures that have begun. Only these excuse a check, and not all of the plan. */
+  /**
+   * The names of the faults and procedures that have begun. A check may excuse a failure only with
+   * one of these, and not with one that the plan merely allows.
+   */
   readonly begun = new Set<string>();
-  /** The machines whose clocks have been wrong. */
+  /** The machines whose clocks have been wrong at any time. */
   readonly wrongClocks = new Set<Machine>();
-  /** The time of the first fault of a clock. */
+  /** The time of the first clock fault. It is infinite until then. */
   driftsSinceMs = Infinity;
-  /** Whether wrong clocks may have decided the date of the store. */
+  /** Whether enough clocks have been wrong that the store's own date may have jumped. */
   hasDateJumped = false;
-  /** The addresses that were given back, and that the member list does not name any more. */
+  /** The IP addresses that retired or moved machines have given up. `newAddress` may reuse them. */
   readonly freeAddresses: string[] = [];
-  /** Called with the state machine of each node, before its first turn. */
+  /** Called with the state machine of each node, before the node's event loop starts. */
   onStateMachine: (run: NodeRun, state: LoopParts["machine"]) => void = () => {};
-  /** The processes that have run on a stray directory. */
+  /** All processes that have run as strays. */
   readonly #strays = new Set<NodeRun>();
   readonly #dice: Dice;
   #machineCount = 0;
@@ -55,7 +65,7 @@ export class VirtualCluster {
   readonly #faultEnds = new Set<() => void>();
   #observedMs = 0;
 
-  /** Sets up the founders, and starts none. */
+  /** Creates the machines of the founders, without starting them. */
   constructor(world: World, plan: Plan, application: Application = STORE) {
     this.application = application;
     this.world = world;
@@ -69,7 +79,7 @@ export class VirtualCluster {
     world.onStep = () => this.#observe();
   }
 
-  /** Gives the members the settings of a first start, and returns their store. */
+  /** Gives the members the settings for founding a new cluster, and returns a `Store` for it. */
   found(): Store {
     const list = this.list;
     const cluster = list.map(({ id, url }) => `${id}=${url}`).join();
@@ -82,7 +92,7 @@ export class VirtualCluster {
     return this.begun.has("flipped-bit") || this.store.hasTermBegunTwice;
   }
 
-  /** The name of the present store. A later one has another. */
+  /** The name of the current store. Each store of a run has a different name. */
   get storeName(): string {
     return this.store.name;
   }
@@ -92,7 +102,7 @@ export class VirtualCluster {
     return [...this.members].map(({ url }, at) => ({ id: `n${at + 1}` as NodeId, url }));
   }
 
-  /** Whether every founder of the store has had a leader. The operator waits for that. */
+  /** Whether all founders have been seen to know a leader. Procedures begin only after that. */
   get isSetUp(): boolean {
     return this.store.isSetUp ||= [...this.members].every(({ run }) => !!run?.status?.leaderId);
   }
@@ -104,14 +114,17 @@ export class VirtualCluster {
     );
   }
 
-  /** Whether all members run, and record the history by which they compare snapshots and backups. */
+  /**
+   * Whether all members run, at a cluster version that records the history of the log. Nodes use
+   * that history to compare snapshots and backups.
+   */
   get recordsHistory(): boolean {
     return [...this.members].every(({ run }) =>
       (run?.node?.service.clusterVersion ?? 0) >= STATE_VERSIONS.logHistory
     );
   }
 
-  /** The machines whose node runs on a stray directory. */
+  /** The machines on which a stray is running. */
   get strays(): readonly Machine[] {
     return [...this.machines].filter(({ isStray, run }) => isStray && !!run?.node);
   }
@@ -121,7 +134,7 @@ export class VirtualCluster {
     return [...this.#strays].filter(({ process }) => reached.has(process));
   }
 
-  /** Returns an IP address that no machine has. Often an earlier machine had it. */
+  /** Returns an IP address that no machine is using. It often reuses that of an earlier machine. */
   newAddress(): string {
     if (this.freeAddresses.length > 0 && this.#dice.chance(0.6)) {
       this.world.hit("an address is used again");
@@ -138,7 +151,7 @@ export class VirtualCluster {
     return machine;
   }
 
-  /** Takes a machine away for good. */
+  /** Removes a machine permanently, and frees its address. */
   retire(machine: Machine): void {
     if (!this.machines.delete(machine)) return;
     machine.isEnabled = false;
@@ -147,17 +160,25 @@ export class VirtualCluster {
     this.members.delete(machine);
   }
 
-  /** Whether somebody holds the site, so that no other may act on machines or network. */
+  /**
+   * Whether a call of `hold` is running, so that nobody else may change machines or the network.
+   */
   get isHeld(): boolean {
     return this.#isHeld;
   }
 
-  /** Resolves when the caller may act on machines and network, until its next `await`. */
+  /**
+   * Waits until nobody holds the cluster. The caller may then change machines and the network,
+   * until its next `await`.
+   */
   async turn(): Promise<void> {
     while (this.#isHeld) await this.world.sleep(TURN_POLL_MS);
   }
 
-  /** Ends all faults of network and machines, and runs `work` while nobody else gets a turn. */
+  /**
+   * Takes exclusive control of the cluster, ends all faults, and runs `work`. Calls of `turn` wait
+   * meanwhile.
+   */
   async hold(work: () => Promise<void>): Promise<void> {
     while (this.#isHeld) await this.world.sleep(TURN_POLL_MS);
     this.#isHeld = true;
@@ -169,7 +190,7 @@ export class VirtualCluster {
     }
   }
 
-  /** Holds the site, and first starts the nodes that faults have stopped or are stopping. */
+  /** Like `hold`, but first restarts the nodes that faults have stopped or are stopping. */
   holdRunning(work: () => Promise<void>): Promise<void> {
     return this.hold(async () => {
       for (const { run } of this.machines) if (run?.isStopping) await run.ended;
@@ -178,14 +199,17 @@ export class VirtualCluster {
     });
   }
 
-  /** Ends a fault after its time, unless `endFaults` has done so: a second end would undo a later change. */
+  /**
+   * Calls `end` once `duration` resolves, unless `endFaults` has run meanwhile. A late call could
+   * undo a change that was made after `endFaults`.
+   */
   async endAfter(duration: Promise<unknown>, end: () => void): Promise<void> {
     this.#faultEnds.add(end);
     await duration;
     if (this.#faultEnds.delete(end)) end();
   }
 
-  /** Ends all faults of network and machines. It starts no node. */
+  /** Ends all faults of the network and the machines. Nodes that are down stay down. */
   endFaults(): void {
     this.#faultEnds.clear();
     this.network.cuts.clear();
@@ -236,7 +260,10 @@ export class VirtualCluster {
     }).join("\n");
   }
 
-  /** Begins to observe the node of a machine, before its first turn. */
+  /**
+   * Decides whether a starting node is a stray, and attaches the checks to it. It is called before
+   * the node's event loop starts.
+   */
   onStarted(machine: Machine, parts: LoopParts): void {
     if (machine.nodeId === null && !this.store.awaits({ id: parts.replica.id, url: machine.url })) {
       machine.isStray = true;
@@ -251,7 +278,10 @@ export class VirtualCluster {
     this.onStateMachine(machine.run!, parts.machine);
   }
 
-  /** The clocks of half the voters decide the date. In the first versions, that of the leader does. */
+  /**
+   * Whether the wrong clocks can move the store's date. That takes the clocks of half the voters.
+   * In early cluster versions, the leader's clock alone is enough.
+   */
   #mayWrongClocksDecide(): boolean {
     const version = this.leader?.run?.node?.service.clusterVersion ?? Infinity;
     const areHalf = ({ configuration }: Machine) =>
@@ -266,7 +296,7 @@ export class VirtualCluster {
     for (const machine of this.machines) {
       const { run } = machine;
       if (run === null) continue;
-      // A node that has failed records nothing while it closes its connections.
+      // A failed node writes nothing while it closes its connections, so that time does not count.
       if (machine.isHealthy && !run.isStopping) run.healthyMs += passedMs;
       if (run.node === null) continue;
       const status = run.node.service.status();

@@ -1,13 +1,17 @@
-// One direction of a link with limited bandwidth. Its connections take turns.
+// One direction of a link with limited bandwidth. `Network.throttle` creates it for a machine. The
+// sockets that share the link send one chunk at a time, so they take turns.
 
 import type { World } from "./world.ts";
 
-/** Most bytes of one turn. It is a record of TLS, of which a node sees nothing before its end. */
+/**
+ * The most bytes that a socket sends in one turn. It is the size of a full TLS record, which a
+ * receiver can read only once all of it has arrived.
+ */
 export const TURN_BYTES_MAX = 16_384;
 
-/** Carries bytes at a fixed rate, in the order of their arrival. */
+/** Carries chunks at a fixed rate, first come, first served. */
 export class Bottleneck {
-  /** All bytes that it was given. */
+  /** The total number of bytes passed to `carry`. */
   carriedBytes = 0;
   readonly #world: World;
   readonly #bitsPerSecond: number;
@@ -18,12 +22,12 @@ export class Bottleneck {
     this.#bitsPerSecond = bitsPerSecond;
   }
 
-  /** Returns the time that so many bytes take if they have the link to themselves. */
+  /** Returns the time that `sizeBytes` bytes take on an otherwise idle link. */
   durationMsOf(sizeBytes: number): number {
     return 8_000 * sizeBytes / this.#bitsPerSecond;
   }
 
-  /** Calls `onPassed` once so many bytes have passed. */
+  /** Queues `sizeBytes` bytes, and calls `onPassed` once they have crossed the link. */
   carry(sizeBytes: number, onPassed: () => void): void {
     const { nowMs, queue } = this.#world;
     this.carriedBytes += sizeBytes;

@@ -1,9 +1,13 @@
-// Random choices of one part of a run.
+// Seeded random numbers for the simulator. Each part of a run, such as the network or one disk, has
+// its own `Dice`.
 
 import { pcg32, type Random } from "@raftkv/core";
 import { logUniform, randomExponentialMs } from "@raftkv/sim/internal";
 
-/** Draws from a generator of its own, so that leaving out one part disturbs the others least. */
+/**
+ * The random generator of one part of a run. The parts do not share a generator, so leaving one
+ * part out changes the draws of the others as little as possible.
+ */
 export class Dice {
   /** Returns a number in [0, 1). */
   readonly random: Random;
@@ -32,7 +36,7 @@ export class Dice {
     return logUniform(this.random, { least, most });
   }
 
-  /** Returns the time until an event that happens every `meanMs` on average. */
+  /** Returns an exponentially distributed delay with the mean `meanMs`. */
   waitMs(meanMs: number): number {
     return randomExponentialMs(this.random, meanMs);
   }

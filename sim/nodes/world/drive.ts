@@ -1,4 +1,6 @@
-// The disk of a machine: files in memory, whose operations take virtual time.
+// The simulated disk of a machine. It keeps files in memory, and each operation takes virtual time.
+// A node uses it through `mount`. Faults make it slow, full or failing, and the simulated operator
+// reads and replaces its files directly.
 
 import { basename, dirname } from "node:path/posix";
 import type { Disk, FileReader, FileWriter } from "@raftkv/server/internal";
@@ -8,7 +10,7 @@ import { type DiskOperation, MemoryVfs } from "@raftkv/storage/memory";
 import type { Dice } from "./dice.ts";
 import type { Process } from "./process.ts";
 
-/** The message of an operation that a fault lets fail. */
+/** The message of an injected I/O error. */
 export const IO_ERROR = "Input/output error";
 
 /** The kind of an operation on a disk. */
@@ -16,19 +18,21 @@ export type OperationKind = DiskOperation["kind"] | "read";
 
 /** A disk that outlives the processes of its machine. */
 export class Drive {
-  /** The files, without delays: as an operator sees them. */
+  /**
+   * Direct access to the files, which takes no virtual time. The operator and the checks use it.
+   */
   readonly files = new MemoryVfs();
-  /** The time that each operation takes beyond the usual. While it is infinite, the disk hangs. */
+  /** The delay that a fault adds to each operation. While it is infinite, the disk hangs. */
   extraMs = 0;
-  /** The usual time of a sync. While it is infinite, syncs hang and other operations do not. */
+  /** The mean duration of a sync. While it is infinite, syncs hang and other operations do not. */
   syncMs: number;
-  /** Decides whether an operation fails with an I/O error; null while none does. */
+  /** Decides whether an operation fails with an I/O error. Null means that none fails. */
   fails: ((kind: OperationKind) => boolean) | null = null;
-  /** Called before each operation but a read. */
+  /** Called before each operation other than a read. */
   onChange: () => void = () => {};
-  /** Called when a process has renamed a file outside its data directory. */
+  /** Called with the new path when a node has renamed a file outside its data directory. */
   onNamed: (path: string) => void = () => {};
-  /** Called when it has removed such a file. */
+  /** Called when a node has removed a file outside its data directory. */
   onRemoved: (path: string) => void = () => {};
   readonly #dice: Dice;
   readonly #modifiedMs = new Map<string, number>();
@@ -43,20 +47,20 @@ export class Drive {
     };
   }
 
-  /** Whether it has so little space that a batch may not fit. */
+  /** Whether a fault has left less than 1 MiB free, so that a batch of log entries may not fit. */
   get isFull(): boolean {
     const { files } = this;
     return files.capacityBytes < CAPACITY_BYTES && files.capacityBytes - files.usedBytes < 2 ** 20;
   }
 
-  /** Ends its faults. Damaged files stay. */
+  /** Ends the added delay, the I/O errors and the lack of space. Damaged files stay damaged. */
   mend(): void {
     this.extraMs = 0;
     this.fails = null;
     this.files.capacityBytes = CAPACITY_BYTES;
   }
 
-  /** Returns the disk as a process sees it. */
+  /** Returns the interface through which a process uses the disk, with delays and faults. */
   mount(process: Process): Disk {
     const wait: DiskWait = async (kind) => {
       while (kind === "sync" && this.syncMs === Infinity) await process.wait(HANG_POLL_MS);
@@ -75,7 +79,7 @@ export class Drive {
     });
   }
 
-  /** Loses or tears what was not synced. */
+  /** Simulates a power cut: writes that were not synced may be lost or torn. */
   cutPower(): void {
     this.files.crash(this.#dice.random);
   }
@@ -107,13 +111,13 @@ export class Drive {
   }
 }
 
-/** A file outside any disk. */
+/** A copy of a file, held outside the simulated disks. */
 export interface FileCopy {
   readonly name: string;
   readonly bytes: Uint8Array;
 }
 
-/** The size of a disk, unless other files take a part of it. */
+/** The capacity of a disk. Faults lower it to simulate other files that take up space. */
 export const CAPACITY_BYTES = 2 ** 30;
 
 /** The time of an operation that the page cache serves. */
@@ -124,7 +128,7 @@ interface Mount {
   readonly files: MemoryVfs;
   readonly vfs: Vfs;
   readonly wait: DiskWait;
-  /** The times of the files that were opened for writing, by path. */
+  /** The time at which each file was last opened for writing, by path. */
   readonly modifiedMs: Map<string, number>;
   readonly dateMs: () => number;
   readonly observer: Pick<Drive, "onNamed" | "onRemoved">;

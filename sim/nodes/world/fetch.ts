@@ -1,4 +1,5 @@
-// `fetch` over the virtual network, with the behaviour and the errors of Deno's.
+// An HTTP/1.1 `fetch` over the virtual network, for simulated nodes and clients. It imitates the
+// behaviour and the error messages of Deno's `fetch`.
 
 import { concatBytes } from "@raftkv/core/bytes";
 import type { Network } from "./network.ts";
@@ -6,12 +7,13 @@ import type { Process } from "./process.ts";
 import { requestHead, type ResponseHead, SocketReader } from "./socket_reader.ts";
 
 /**
- * The way in which a program uses connections.
+ * How a client reuses its connections.
  *
- * - `single`: one for each request.
- * - `pooled`: it keeps them, and sends each request once.
- * - `resending`: as Deno, it sends a request again if a kept connection breaks before the response,
- *   and reports only the second failure.
+ * - `single`: It opens a new connection for each request.
+ * - `pooled`: It reuses idle connections, and sends each request once.
+ * - `resending`: It reuses idle connections. Like Deno, it silently sends a request again if a
+ *   reused connection breaks before any byte of the response. The caller sees only the result of
+ *   the last attempt, although the server may have executed an earlier one.
  */
 export type ConnectionUse = "single" | "pooled" | "resending";
 
@@ -96,7 +98,7 @@ function encodeRequest(url: URL, { method = "GET", headers, body }: RequestInit)
 interface Exchange {
   readonly reader: SocketReader;
   readonly signal: AbortSignal;
-  /** Gives the connection back, or closes it. */
+  /** Returns the connection to the pool, or closes it. */
   readonly finish: (isReusable: boolean) => void;
 }
 

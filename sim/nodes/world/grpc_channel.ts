@@ -1,4 +1,5 @@
-// A client of gRPC over the virtual network: calls that share one HTTP/2 connection (RFC 9113).
+// A minimal gRPC client over the virtual network, for `../clients/etcd_client.ts`. The calls of a
+// channel share one HTTP/2 connection (RFC 9113).
 
 import { concatBytes } from "@raftkv/core/bytes";
 import { HpackDecoder } from "@raftkv/server/internal";
@@ -7,7 +8,7 @@ import type { Process } from "./process.ts";
 import type { Socket } from "./socket.ts";
 import { integerOf, SocketReader } from "./socket_reader.ts";
 
-/** The end of a call with another status than OK. */
+/** The error of a call that the node has ended with a gRPC status other than OK. */
 export class GrpcFailure extends Error {
   override readonly name = "GrpcFailure";
 }
@@ -15,16 +16,19 @@ export class GrpcFailure extends Error {
 /** A call of a method. */
 export interface GrpcCall {
   readonly path: string;
-  /** The only message of the request, with its prefix. */
+  /** The only message of the request, including its five-byte gRPC prefix. */
   readonly message: Uint8Array;
   /** Whether the client leaves its side of the stream open, as for a watch. */
   readonly staysOpen: boolean;
   readonly token: string | undefined;
-  /** Whether the call has the metadata of `WithRequireLeader`. */
+  /**
+   * Whether the call sends the `hasleader` metadata, as `WithRequireLeader` of etcd's Go client
+   * does.
+   */
   readonly requiresLeader: boolean;
-  /** The time that the node has; null for no limit. */
+  /** The value of the `grpc-timeout` header. Null omits the header. */
   readonly timeoutMs: number | null;
-  /** Ends the call and its connection. */
+  /** Aborts the call and closes the connection, which fails the other calls on it too. */
   readonly signal: AbortSignal;
 }
 
@@ -35,7 +39,10 @@ interface Frame {
   readonly payload: Uint8Array;
 }
 
-/** The way of a process to one node. It connects again after a failure, and never repeats a call. */
+/**
+ * A channel from a process to one node. After a connection fails, the next call opens a new one.
+ * The channel never retries a call.
+ */
 export class GrpcChannel {
   readonly #connect: () => Promise<Socket>;
   readonly #authority: string;
@@ -47,9 +54,10 @@ export class GrpcChannel {
   }
 
   /**
-   * Yields the messages of the response, without their prefixes.
+   * Sends a call, and yields the messages of the response without their gRPC prefixes.
    *
-   * @throws {GrpcFailure} if the node ends the call with an error; another error if it has not answered
+   * @throws {GrpcFailure} if the node ends the call with an error status. Any other error means
+   * that no status has arrived.
    */
   async *call(call: GrpcCall): AsyncGenerator<Uint8Array> {
     const connecting = this.#connection ??= this.#connect().then((socket) =>
@@ -90,7 +98,10 @@ async function* messagesOf(data: ReadableStream<Uint8Array>): AsyncGenerator<Uin
   }
 }
 
-/** One HTTP/2 connection. Its windows are so large that no run fills them. */
+/**
+ * One HTTP/2 connection. It omits flow control: its receive windows are too large for a run to
+ * fill.
+ */
 class Connection {
   readonly #socket: Socket;
   readonly #headers = new HpackDecoder();
@@ -187,7 +198,10 @@ class Connection {
   }
 }
 
-/** Encodes short fields as literals that enter no table (RFC 7541, section 6.2.2). */
+/**
+ * Encodes header fields as HPACK literals without indexing (RFC 7541, section 6.2.2). Each name and
+ * value must be shorter than 127 bytes.
+ */
 function encodeFields(fields: Readonly<Record<string, string>>): Uint8Array {
   const counted = (text: string) => String.fromCharCode(text.length) + text;
   const literals = Object.entries(fields).map(([name, value]) =>

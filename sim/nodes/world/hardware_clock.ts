@@ -1,4 +1,5 @@
-// The clock of a machine, which may be set to a wrong date and may run fast or slow.
+// The clock of a simulated machine. A node reads it and sets timers through `mount`. Faults may set
+// it to a wrong date, and make it run fast or slow. "True" time is the simulator's own.
 
 import type { Clock } from "@raftkv/server/internal";
 import { WALL_AT_START_MS } from "@raftkv/sim/internal";
@@ -7,23 +8,23 @@ import type { Process } from "./process.ts";
 /** The most by which the rate of a clock differs from 1. */
 export const DRIFT_MAX = 0.02;
 
-/** No timer of the runtime rings sooner. */
+/** The shortest delay of a timer, as in the real runtime. */
 const TIMER_MS_MIN = 1;
 
 /** A clock that outlives the processes of its machine. */
 export class HardwareClock {
-  /** The error of the date that a fault has caused. */
+  /** The amount by which a fault has set the date ahead. It is negative if the date is behind. */
   aheadMs = 0;
-  /** The monotonic milliseconds that pass in a true one. */
+  /** The milliseconds by which the monotonic clock advances in one true millisecond. */
   rate = 1;
 
-  /** Ends its faults. */
+  /** Resets the date and the rate to their correct values. */
   correct(): void {
     this.aheadMs = 0;
     this.rate = 1;
   }
 
-  /** Returns the clock as a process sees it. Its date is off by a further `errorMs`. */
+  /** Returns the clock of one process. Its date is off by `errorMs`, in addition to `aheadMs`. */
   mount(process: Process, errorMs: number): Clock {
     const dateAt = (trueMs: number) => WALL_AT_START_MS + errorMs + this.aheadMs + trueMs;
     let readMs = process.nowMs();

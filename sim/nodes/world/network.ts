@@ -1,4 +1,6 @@
-// The network between the machines of a run: ports, new connections, latency and partitions.
+// The simulated TCP network that connects all nodes and clients of a run. It opens ports and
+// connections, and holds the state that faults change: latency, bandwidth and partitions.
+// `socket.ts` carries the bytes of an open connection.
 
 import { Bottleneck } from "./bottleneck.ts";
 import type { Dice } from "./dice.ts";
@@ -6,10 +8,10 @@ import type { Process, Resource } from "./process.ts";
 import { RETRANSMIT_MS_MAX, type Route, Socket } from "./socket.ts";
 import type { World } from "./world.ts";
 
-/** Says whether packets from one IP address to another are dropped. */
+/** A partition. It returns true if packets from one IP address to the other are dropped. */
 export type Cut = (from: string, to: string) => boolean;
 
-/** An open port. The operating system accepts connections also while the process is paused. */
+/** A listening port. Like a kernel, it queues new connections even while its process is paused. */
 export class Port implements Resource {
   readonly process: Process;
   readonly #onClose: () => void;
@@ -63,11 +65,11 @@ export class Port implements Resource {
 export class Network {
   /** The partitions in force. */
   readonly cuts = new Set<Cut>();
-  /** The addresses of machines that have no power or are gone. They answer nothing. */
+  /** The addresses of machines that have no power or are gone. Packets to them are dropped. */
   readonly silent = new Set<string>();
-  /** The time that a packet may take beyond the usual. */
+  /** The upper bound of a random delay that a fault adds to every packet. */
   extraMsMax = 0;
-  /** The time that the link of a machine adds to each packet in either direction, by its address. */
+  /** The delay that a machine's link adds to each packet in either direction, by address. */
   readonly delaysMs = new Map<string, number>();
   /** The time for which a machine waits for DNS before each connection, by its address. */
   readonly lookupsMs = new Map<string, number>();
@@ -79,7 +81,7 @@ export class Network {
   readonly #slowLinks = new Map<string, { readonly up: Bottleneck; readonly down: Bottleneck }>();
   #lastDropMs = -Infinity;
 
-  /** @param latencyMs The usual time of a packet. */
+  /** @param latencyMs The mean one-way delay of a packet. */
   constructor(world: World, latencyMs: number) {
     this.#world = world;
     this.#dice = world.diceFor("network");
@@ -97,7 +99,10 @@ export class Network {
     return true;
   }
 
-  /** Whether a connection may still wait to repeat a packet that a partition has dropped. */
+  /**
+   * Whether a partition has dropped a packet so recently that a connection may still be waiting to
+   * retransmit it.
+   */
   get mayBeStalled(): boolean {
     return this.#world.nowMs - this.#lastDropMs <= RETRANSMIT_MS_MAX;
   }
@@ -110,13 +115,13 @@ export class Network {
     return down;
   }
 
-  /** Removes the limit of a machine, or of all. */
+  /** Removes the bandwidth limit of one machine, or of all machines if no address is given. */
   unthrottle(address?: string): void {
     if (address === undefined) this.#slowLinks.clear();
     else this.#slowLinks.delete(address);
   }
 
-  /** Opens a port of a process; null if it is taken. */
+  /** Listens on a port for a process. Returns null if the port is in use. */
   listen(process: Process, number: number): Port | null {
     const name = `${process.address}:${number}`;
     if (this.#ports.has(name)) return null;
@@ -125,7 +130,10 @@ export class Network {
     return port;
   }
 
-  /** Connects a process to the host and port of a URL. Rejects with the operating system's words. */
+  /**
+   * Connects a process to the host and port of a URL. Rejects with Linux's error message if the
+   * connection is refused or times out.
+   */
   async connect(process: Process, { hostname, host }: URL): Promise<Socket> {
     const there = this.#routeOf(process.address, hostname);
     const back = this.#routeOf(hostname, process.address);
@@ -162,9 +170,9 @@ export class Network {
   }
 }
 
-/** Linux repeats the first packet of a connection after 1, 2, 4, … 64 seconds. */
+/** Linux retransmits a SYN after pauses of 1, 2, 4, … 64 seconds. */
 const SYN_MS_MIN = 1_000;
 const SYN_MS_MAX = 64_000;
 
-/** The share of writes that arrive in two pieces. */
+/** The probability that the bytes of a write are split into two packets. */
 const SPLIT_SHARE = 0.03;

@@ -1,27 +1,35 @@
-// A program in virtual time: one thread that runs its events in turn, and that can pause and die.
+// A simulated operating system process, in which a node or a client runs. It has one thread, which
+// runs callbacks one at a time in virtual time. Faults can pause or kill it.
+//
+// Real code takes no virtual time, so CPU time is modelled: each reading of the clock keeps the
+// process busy for `workMs`. A busy process is ahead of the world's clock, and runs its next
+// callback once the world has caught up.
 
 import { WALL_AT_START_MS } from "@raftkv/sim/internal";
 import type { World } from "./world.ts";
 
 /** Something that the operating system takes back when a process ends. */
 export interface Resource {
-  /** Closes it. After a power cut nobody tells the other side. */
+  /** Closes the resource. After a power cut, the other end of a connection is not notified. */
   release(isPowerCut: boolean): void;
 }
 
-/** One run of a node or of a client's program. */
+/** One process of a node or a client, from its start until it is killed. */
 export class Process {
   /** The IP address of its machine. */
   readonly address: string;
   /** The open sockets and ports. */
   readonly resources = new Set<Resource>();
-  /** The work that passes between two readings of the clock. Slices of long work end by it. */
+  /**
+   * The CPU time that each reading of the clock costs. Without it, code that splits long work into
+   * time slices would never reach the end of a slice.
+   */
   workMs = 0;
-  /** Called before the process sends bytes to an address. If it returns false, they never leave. */
+  /** Called before the process sends bytes to an address. If it returns false, they are dropped. */
   beforeSend: (to: string) => boolean = () => true;
   /** Whether the process may connect to an address. If not, the connection is refused. */
   mayDial: (to: string) => boolean = () => true;
-  /** The processes that it has connected to. */
+  /** The processes that this one has ever connected to. */
   readonly reached = new Set<Process>();
   readonly #world: World;
   /** The events that are due while the process is busy or paused. */
@@ -36,27 +44,30 @@ export class Process {
     this.address = address;
   }
 
-  /** Whether it has not ended. */
+  /** Whether the process has not been killed. */
   get isAlive(): boolean {
     return this.#isAlive;
   }
 
-  /** Whether it stands still, as after SIGSTOP. */
+  /** Whether the process is paused, as after SIGSTOP. */
   get isPaused(): boolean {
     return this.#isPaused;
   }
 
-  /** The work that the running event has done so far. What the process sends leaves that much later. */
+  /**
+   * The time by which the process is ahead of the world's clock, because of the CPU time that it
+   * has used. Its packets and timers are delayed by as much.
+   */
   get aheadMs(): number {
     return Math.max(0, this.#busyUntilMs - this.#world.nowMs);
   }
 
-  /** Returns the true time as the process sees it, and counts some work. */
+  /** Charges `workMs` of CPU time, and returns the simulator's time including `aheadMs`. */
   nowMs(): number {
     return this.#busyUntilMs = Math.max(this.#busyUntilMs, this.#world.nowMs) + this.workMs;
   }
 
-  /** Returns the same time in whole milliseconds since 1970. */
+  /** Returns `nowMs()` as a date, in whole milliseconds since 1970. */
   dateMs(): number {
     return Math.floor(WALL_AT_START_MS + this.nowMs());
   }
@@ -71,25 +82,25 @@ export class Process {
     return () => void (isCancelled = true);
   }
 
-  /** Resolves after a delay; never if the process ends first. */
+  /** Resolves after a delay. It never resolves if the process is killed first. */
   wait(delayMs: number): Promise<void> {
     return new Promise((resolve) => this.after(delayMs, resolve));
   }
 
-  /** Runs a callback as soon as the process is free. */
+  /** Runs a callback as soon as the process is neither busy nor paused. */
   deliver(run: () => void): void {
     if (!this.#isAlive) return;
     this.#backlog.push(run);
     if (!this.#isWaking) this.#wake();
   }
 
-  /** Stops the process, or lets it continue. Its clocks go on meanwhile. */
+  /** Pauses or resumes the process. Its clocks keep running during a pause. */
   pause(isPaused: boolean): void {
     this.#isPaused = isPaused;
     if (!isPaused && !this.#isWaking) this.#wakeLater();
   }
 
-  /** Ends the process at once. It runs no further event, and so no `finally`. */
+  /** Kills the process. It runs no further callbacks, so its pending `finally` blocks never run. */
   kill({ isPowerCut }: { readonly isPowerCut: boolean }): void {
     this.#isAlive = false;
     this.#backlog.length = 0;
@@ -100,7 +111,8 @@ export class Process {
     this.#isWaking = false;
     if (this.#isPaused || this.#backlog.length === 0) return;
     const { queue } = this.#world;
-    // Two callbacks in one event would mix their microtasks.
+    // `owesTurn` means that this event has already run a callback. A second one must wait for
+    // another event, or the microtasks of the two would interleave.
     if (this.aheadMs > ROUNDING_MS || queue.owesTurn) return this.#wakeLater();
     const run = this.#backlog.shift()!;
     if (this.#backlog.length > 0) this.#wakeLater();
@@ -114,5 +126,5 @@ export class Process {
   }
 }
 
-/** Sums of times are not exact. */
+/** The tolerance for floating-point errors in sums of times. */
 const ROUNDING_MS = 1e-6;

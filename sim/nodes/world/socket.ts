@@ -1,18 +1,22 @@
-// One end of a TCP connection. Bytes arrive in order or not at all; a partition holds them back.
+// One end of a simulated TCP connection, which `Network.connect` creates. The HTTP, WebSocket and
+// gRPC code of nodes and clients runs on top of it.
+//
+// Bytes arrive in order or not at all. During a partition, packets are held back and retransmitted
+// with exponential backoff. The window limits the bytes that were sent and not yet read.
 
 import { type Bottleneck, TURN_BYTES_MAX } from "./bottleneck.ts";
 import type { Process, Resource } from "./process.ts";
 import type { World } from "./world.ts";
 
-/** The way from one end of a connection to the other. */
+/** The network path from one end of a connection to the other, in one direction. */
 export interface Route {
   /** Whether packets pass. */
   isOpen(): boolean;
   /** Returns the link that limits the bandwidth, if one does. */
   bottleneck(): Bottleneck | undefined;
-  /** Draws the time of a packet. */
+  /** Draws the delay of one packet. */
   latencyMs(): number;
-  /** Draws the number of bytes that the next packet takes of so many. */
+  /** Draws how many of the remaining `sizeBytes` bytes go into the next packet. */
   packetBytes(sizeBytes: number): number;
 }
 
@@ -27,7 +31,7 @@ export class Socket implements Resource {
   /** The packets that have yet to pass a bottleneck. */
   #queued: Packet[] = [];
   #inFlight: Packet[] = [];
-  /** The packets whose time has come while the route was closed. */
+  /** The number of packets that were due to arrive while a partition blocked the route. */
   #heldCount = 0;
   #received: Uint8Array[] = [];
   /** The bytes that were sent and that the other process has not read. */
@@ -65,7 +69,7 @@ export class Socket implements Resource {
     return Math.max(0, this.#unreadBytes - WINDOW_BYTES);
   }
 
-  /** Returns the next bytes, at most `bytesMax`; null at the end of what the other side sends. */
+  /** Returns the next bytes, at most `bytesMax`. Returns null at the end of the stream. */
   async receive(bytesMax = Infinity): Promise<Uint8Array | null> {
     while (this.#received.length === 0 && this.#state === "open") {
       await new Promise<void>((resolve) => this.#onReadable = resolve);
@@ -79,14 +83,14 @@ export class Socket implements Resource {
     return bytes;
   }
 
-  /** Reads into `space`; null at the end of what the other side sends. */
+  /** Reads into `space`, and returns the number of bytes. Returns null at the end of the stream. */
   async read(space: Uint8Array): Promise<number | null> {
     const bytes = await this.receive(space.length);
     if (bytes !== null) space.set(bytes);
     return bytes?.length ?? null;
   }
 
-  /** Sends all bytes, whatever the window. A broken connection drops them. */
+  /** Sends all bytes, even if they exceed the window. A broken connection drops them silently. */
   send(bytes: Uint8Array): void {
     if (this.#state === "closed" || this.#state === "reset" || this.#hasSentFin) return;
     if (!this.process.beforeSend(this.remoteAddress)) return;
@@ -98,7 +102,10 @@ export class Socket implements Resource {
     }
   }
 
-  /** Writes as many bytes as fit into the window, and waits for room if none does. */
+  /**
+   * Writes as many bytes as fit into the window, and returns their number. Waits while the window
+   * is full.
+   */
   async write(bytes: Uint8Array): Promise<number> {
     while (this.#unreadBytes >= WINDOW_BYTES && !this.#isBroken) {
       await new Promise<void>((resolve) => this.#onWritable.push(resolve));
@@ -109,14 +116,16 @@ export class Socket implements Resource {
     return part.length;
   }
 
-  /** Tells the other side that nothing more comes. */
+  /** Sends a FIN, which tells the other end that no more bytes follow. */
   closeWrite(): Promise<void> {
     if (!this.#isBroken && !this.#hasSentFin) this.#transmit("fin");
     this.#hasSentFin = true;
     return Promise.resolve();
   }
 
-  /** Closes the socket. With unread bytes that resets the connection, as on Linux. */
+  /**
+   * Closes the socket. If received bytes are still unread, it resets the connection, as Linux does.
+   */
   close(): void {
     if (this.#state === "closed") return;
     if (this.#received.length > 0) this.#transmit("reset");
@@ -130,7 +139,7 @@ export class Socket implements Resource {
     this.#break("closed");
   }
 
-  /** Resets both ends and drops what is on the way, as a firewall does. */
+  /** Resets both ends and drops the packets in flight, as a firewall does. */
   reset(): void {
     for (const end of [this, this.#peer]) {
       end.#dropPackets();
@@ -164,7 +173,10 @@ export class Socket implements Resource {
     if (this.#queued.push(packet) === 1) this.#drainQueue();
   }
 
-  /** Sends the queued packets, or one turn's worth if the route has a bottleneck. */
+  /**
+   * Sends the queued packets. Over a bottleneck it sends one chunk, and the next after that has
+   * passed.
+   */
   #drainQueue(): void {
     const queued = this.#queued;
     const [packet] = queued;
@@ -246,5 +258,5 @@ export class Socket implements Resource {
 
 const WINDOW_BYTES = 131_072;
 const RETRANSMIT_MS_MIN = 200;
-/** The longest pause before a dropped packet is repeated. */
+/** The longest pause before a dropped packet is retransmitted. */
 export const RETRANSMIT_MS_MAX = 3_200;

@@ -1,4 +1,5 @@
-// Reads lines and counted bytes from a socket, for the clients of HTTP, WebSocket and gRPC.
+// Reads lines and fixed numbers of bytes from a simulated socket. The HTTP, WebSocket and gRPC
+// clients in this directory parse their responses with it.
 
 import { concatBytes } from "@raftkv/core/bytes";
 import type { Socket } from "./socket.ts";
@@ -9,12 +10,12 @@ export interface ResponseHead {
   readonly headers: Headers;
 }
 
-/** Buffers a socket. Each method rejects if the connection ends first. */
+/** A buffered reader of a socket. A read rejects if the connection ends before it is complete. */
 export class SocketReader {
   readonly socket: Socket;
   /** The number of bytes that have arrived. */
   receivedBytes = 0;
-  /** Called when the reader has used up what has arrived. */
+  /** Called each time the reader needs more bytes than it has buffered. */
   onDrained: () => void = () => {};
   #buffer: Uint8Array = new Uint8Array();
 
@@ -22,7 +23,7 @@ export class SocketReader {
     this.socket = socket;
   }
 
-  /** Returns so many bytes. */
+  /** Returns exactly `count` bytes. */
   async bytes(count: number): Promise<Uint8Array> {
     const parts = [this.#buffer];
     for (let size = this.#buffer.length; size < count; size += parts.at(-1)!.length) {

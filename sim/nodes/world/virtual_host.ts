@@ -1,4 +1,6 @@
-// The host on which a real node runs in virtual time.
+// Builds the `Host` of a simulated node. `Host` is the interface through which production code
+// reaches its clock, scheduler, randomness, disk and network. Here all of them are simulated.
+// `../site/machine.ts` builds one for each start of a node.
 
 import { type Clock, type Host, PortTakenError, Scheduler } from "@raftkv/server/internal";
 import { peerSocketOfWs } from "@raftkv/transport/internal";
@@ -9,7 +11,7 @@ import type { Network } from "./network.ts";
 import type { Process } from "./process.ts";
 import { VirtualWebSocket } from "./web_socket.ts";
 
-/** The machine of a process. */
+/** The simulated hardware on which a process runs. */
 export interface Hardware {
   readonly network: Network;
   readonly drive: Drive;
@@ -48,7 +50,7 @@ const GIB = 2 ** 30;
 function networkOf(process: Process, network: Network): Host["network"] {
   const http = new HttpClient(network, process, "single");
   const lookups = new WeakMap<AbortSignal, () => boolean>();
-  /** Returns a function that says whether a connection which begins now still waits for DNS. */
+  /** Simulates the DNS lookup of a new connection. The result tells whether it is still pending. */
   const beginLookup = () => {
     let isPending = network.lookupsMs.has(process.address);
     if (isPending) process.after(network.lookupsMs.get(process.address)!, () => isPending = false);

@@ -1,5 +1,5 @@
-// The dialling side of a WebSocket over the virtual network (RFC 6455). The accepting side is the
-// node's own.
+// A WebSocket client over the virtual network (RFC 6455). Simulated nodes use it to dial their
+// peers, and clients to dial nodes. The server side is the node's production code.
 
 import { concatBytes } from "@raftkv/core/bytes";
 import type { Network } from "./network.ts";
@@ -16,7 +16,7 @@ interface SocketEvent {
 
 /** A WebSocket with the part of the `ws` package's interface that peers and clients use. */
 export class VirtualWebSocket {
-  /** Has no effect: binary messages are `Uint8Array`s. */
+  /** Ignored. Binary messages are always `Uint8Array`s. */
   binaryType = "nodebuffer";
   readyState: number = CONNECTING;
   readonly #process: Process;
@@ -41,7 +41,7 @@ export class VirtualWebSocket {
     this.#listeners.push({ type, listen });
   }
 
-  /** Listens to pongs, or to the reads of the connection. */
+  /** Adds a listener for pongs, or for `read`, which fires before each read from the socket. */
   on(type: "pong" | "read", listen: () => void): void {
     this.addEventListener(type, listen);
   }
@@ -109,7 +109,9 @@ export class VirtualWebSocket {
     }
   }
 
-  /** Sends a frame with a mask of zeros. */
+  /**
+   * Sends a frame. A client must mask its frames, and a mask of zeros leaves the payload as it is.
+   */
   #sendFrame(opcode: number, payload: Uint8Array): void {
     const { length } = payload;
     const size = length < 126
@@ -138,7 +140,7 @@ export class VirtualWebSocket {
   }
 }
 
-/** A whole message: a node never splits one. */
+/** One frame. It always holds a whole message, because a node never fragments one. */
 interface Frame {
   readonly opcode: number;
   readonly payload: Uint8Array;

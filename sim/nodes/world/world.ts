@@ -1,7 +1,9 @@
-// The virtual time of a run, its trace, and its first broken promise.
+// The event loop of one simulated run. It owns the virtual time, the trace of events, and the first
+// violation of an invariant, which ends the run. Every other part of the simulator uses it.
 //
-// Promises and streams run in a fixed order. The world runs one event, lets all microtasks that it
-// caused drain, and only then runs the next one. One seed therefore gives one trace.
+// The world runs one event, lets all microtasks that the event caused drain, and only then runs the
+// next event. Promises and streams therefore run in a fixed order, and a seed always gives the same
+// trace.
 
 import { crc32 } from "node:zlib";
 import { InvariantViolation } from "@raftkv/core";
@@ -25,12 +27,14 @@ export class World {
     this.#seed = seed;
   }
 
-  /** The true time since the start of the run. */
+  /**
+   * The virtual time since the start of the run. Unlike the clock of a machine, it is never wrong.
+   */
   get nowMs(): number {
     return this.queue.nowMs;
   }
 
-  /** The first broken promise, or null. */
+  /** The first violation of an invariant, or null. */
   get violation(): Violation | null {
     return this.#violation;
   }
@@ -40,7 +44,9 @@ export class World {
     return `${this.trace.digest}-${this.#checksum.toString(16).padStart(8, "0")}`;
   }
 
-  /** Returns the generator of a part of the run. Equal names give equal numbers. */
+  /**
+   * Returns a new random generator for a part of the run. The same name gives the same sequence.
+   */
   diceFor(part: string): Dice {
     return new Dice(this.#seed, part);
   }
@@ -55,17 +61,20 @@ export class World {
     this.#checksum = crc32(bytes, this.#checksum);
   }
 
-  /** Counts a situation that a batch of runs must reach. */
+  /** Counts one occurrence of a rare situation that a batch of runs must reach. */
   hit(mark: Mark): void {
     this.marks.hit(mark);
   }
 
-  /** Ends the run with a broken promise, unless an earlier one has. */
+  /**
+   * Records a violation, which ends the run after the current event. It does not throw, and only
+   * the first violation is kept.
+   */
   fail(rule: Rule, evidence: string): void {
     this.#violation ??= { invariant: RULES[rule], evidence };
   }
 
-  /** Runs a check of invariants. A violation ends the run, and never reaches the observed code. */
+  /** Runs checks that throw. An exception ends the run, and never reaches the code under test. */
   check(invariants: () => void): void {
     try {
       invariants();
@@ -81,13 +90,13 @@ export class World {
     this.fail("exception", stackOf(error));
   };
 
-  /** A rejection that nobody handles would end the process of a real node. */
+  /** Fails the run, because an unhandled rejection would end the process of a real node. */
   readonly #onUnhandled = (event: PromiseRejectionEvent): void => {
     event.preventDefault();
     this.onUncaught(event.reason);
   };
 
-  /** Resolves after so much true time. */
+  /** Resolves after `delayMs` of virtual time. */
   sleep(delayMs: number): Promise<void> {
     return new Promise((resolve) =>
       this.queue.after(delayMs, () => {
@@ -97,7 +106,7 @@ export class World {
     );
   }
 
-  /** Waits until a condition holds, at most for `limitMs`. Returns whether it holds. */
+  /** Polls a condition until it holds or `limitMs` has passed. Returns whether it holds. */
   async until(holds: () => boolean, limitMs = Infinity): Promise<boolean> {
     const endMs = this.nowMs + limitMs;
     while (!holds()) {
@@ -107,12 +116,12 @@ export class World {
     return true;
   }
 
-  /** Lets a task run beside the others. The run fails if the task throws. */
+  /** Starts a task in the background. The run fails if the task throws. */
   spawn(task: () => Promise<unknown>): void {
     task().catch(this.onUncaught);
   }
 
-  /** Runs events until the script has ended or a promise is broken. */
+  /** Runs events until `script` has ended or an invariant is violated. */
   async run(script: () => Promise<void>): Promise<void> {
     const { queue } = this;
     let isOver = false;
@@ -137,7 +146,7 @@ export class World {
 
 const POLL_MS = 50;
 
-/** Returns all that is known of an exception, as the evidence of a broken promise. */
+/** Returns the stack trace of an exception, or else its text, as the evidence of a violation. */
 export function stackOf(error: unknown): string {
   return error instanceof Error ? error.stack ?? error.message : String(error);
 }
