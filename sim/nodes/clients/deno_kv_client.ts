@@ -1,9 +1,12 @@
-// The real client of Deno KV's protocol, `@raftkv/denokv`.
+// Adapts `@raftkv/denokv`, the real client of Deno KV's protocol, to the `StoreClient` interface
+// that the workloads use.
 
 import type { DenoKv } from "@raftkv/denokv";
 import type { StoreClient } from "./store_client.ts";
 
-/** Returns the client of the database `data`. */
+/**
+ * Wraps a client of the database `data`. A key such as `a/b` becomes the Deno KV key `["a", "b"]`.
+ */
 export function denoKvClient(opening: Promise<DenoKv>): StoreClient {
   return {
     isPlain: false,
@@ -17,7 +20,10 @@ export function denoKvClient(opening: Promise<DenoKv>): StoreClient {
   };
 }
 
-/** Returns the store's name for a key of plain strings in the database `data`. */
+/**
+ * Returns the key under which the store keeps a Deno KV key of the database `data`. The parts must
+ * be strings that need no escaping.
+ */
 export function storeKeyOf(key: readonly unknown[]): string {
   return `deno/data/${key.map((part) => `'${String(part)}'`).join("/")}`;
 }

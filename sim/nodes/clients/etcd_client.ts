@@ -1,4 +1,5 @@
-// A program that speaks etcd's gRPC to one node, without retries.
+// A minimal client of etcd's gRPC API, for the workloads and checks of the simulator. It talks to
+// one node and never retries, so the caller sees exactly what that node responds.
 
 import type { Outcome } from "@raftkv/client";
 import {
@@ -31,7 +32,7 @@ interface KeyValue {
   readonly modRevision: number;
 }
 
-/** The fields that this client reads of any response. */
+/** The fields that this client reads, merged from all types of response. */
 export interface EtcdResponse {
   readonly header: { readonly revision: number };
   readonly kvs: readonly KeyValue[];
@@ -49,7 +50,7 @@ export interface EtcdResponse {
 
 type Method = keyof typeof ETCD_METHODS;
 
-/** The client of the first endpoint of a program. */
+/** A client of the node at the first endpoint of a program. */
 export class EtcdClient implements StoreClient {
   readonly isPlain = true;
   readonly #program: Program;
@@ -97,7 +98,10 @@ export class EtcdClient implements StoreClient {
     return { count: kvs.length, revision: header.revision };
   }
 
-  /** Watches a prefix from a revision on; 0 stands for the next one. */
+  /**
+   * Yields the raw responses of a watch on a prefix. A `startRevision` of 0 means the next
+   * revision.
+   */
   watchResponses(
     prefix: string,
     { startRevision, signal }: { startRevision: number; signal: AbortSignal },
@@ -162,7 +166,10 @@ export class EtcdClient implements StoreClient {
   }
 }
 
-/** Converts a response of a watch, which has all events of its revisions. */
+/**
+ * Converts a watch response into messages. etcd's API does not split a revision between responses,
+ * so the last message tells up to which revision the watch is complete.
+ */
 export function* messagesOf({ created, header, events }: EtcdResponse): Generator<WatchMessage> {
   for (const { kv: { key, value, version, modRevision } } of events) {
     yield { kind: "change", key: textOf(key), value, version, revision: modRevision };
@@ -171,7 +178,9 @@ export function* messagesOf({ created, header, events }: EtcdResponse): Generato
   yield { kind: created ? "start" : "progress", revision };
 }
 
-/** The messages of etcd's errors, with their meaning for a client. */
+/**
+ * Maps a part of each error message of etcd's API to an error code and the outcome of the request.
+ */
 const FAILURES: readonly (readonly [words: string, code: string, outcome: Outcome])[] = [
   ["etcdserver: no leader", "no_leader", "not_applied"],
   ["etcdserver: leader changed", "leadership_lost", "unknown"],

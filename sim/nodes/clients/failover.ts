@@ -1,10 +1,12 @@
-// I78: Every kind of call reaches the members that its client could have learned of. The
-// specialists are programs that each make one kind of call. They live through a storm, and then
-// lose the nodes that they began with.
+// I78: A client fails over to the members that it could have discovered, whatever kind of call it
+// makes.
 //
-// A program could have learned of a member if it has made progress beside it for `LEARN_MS`,
-// without a fault. It must make progress as long as one such member, or one of its endpoints, is in
-// the serving majority.
+// `../run.ts` checks this with the specialists: programs that each make only one kind of call. They
+// run through a storm of faults, and then lose the nodes that they first connected to.
+//
+// A program could have discovered a member if, for `LEARN_MS` without a fault, the program made
+// progress while that member was in the cluster. The program must make progress as long as one such
+// member, or one of its endpoints, is in the serving majority.
 //
 // A violation:
 // 1. A program only watches, and has node A as its only endpoint.
@@ -13,8 +15,9 @@
 //
 // Exceptions:
 // - The programs are not checked if no founder's URL still belongs to a member after the storm.
-//   They may have had no calm time to learn of the others.
-// - No node is taken away from fewer than three members, since the rest would be no majority.
+//   They may have had no time without faults in which to discover the others.
+// - A cluster of fewer than three members keeps all its nodes, since the rest would not be a
+//   majority.
 
 import { replace } from "../operator/members.ts";
 import type { Happening } from "../plan.ts";
@@ -37,7 +40,7 @@ export const FAILOVERS: readonly Happening[] = [
   },
 ];
 
-/** Starts the programs. Returns their check, which follows the storm. */
+/** Starts the specialists. Returns the check that the caller must run after the storm. */
 export async function startSpecialists(
   storm: Storm,
   load: VirtualLoad,

@@ -1,13 +1,26 @@
-// The fleet: services that each mirror a prefix and register a key in it, through storms and disasters.
-// Some want the same key. A meddler edits, deletes and takes their keys, and writes settings in pairs.
-// `../checks/mirrors.ts` (I91) and `../checks/registrations.ts` (I92) have the rules.
+// Tests the client's `mirror` and `register` with a fleet of simulated services, which `../run.ts`
+// keeps running through faults and disasters. Each service mirrors a prefix and registers a key
+// under it. Some services want the same key. Another client, the meddler, edits, deletes and takes
+// over their keys, and writes two settings in one transaction.
+//
+// Once the faults have ended, each mirror must show the current keys (I91). Each wanted key must be
+// listed: it exists with a lease and the value of a running service (I92). `../checks/mirrors.ts`
+// and `../checks/registrations.ts` have the full rules.
+//
+// A violation:
+// 1. A partition lets the lease of a service expire, and its key is deleted.
+// 2. The partition ends, and the client does not register the key again.
+// 3. The key is still missing 40 seconds later, which breaks I92.
 //
 // Exceptions:
-// - A service need not be listed or current if none of its endpoints is a member, or if it has met a
-//   stray. It is then restarted. `residents.ts` checks a client's choice of its store.
-// - A call may fail with `different_clusters` after a stray or a change of the store.
-// - Keys without a lease are deleted after the calm, since they keep a service waiting for good. An
-//   edited key stays if its creator still runs in its first store, and must undo the edit.
+// - A service need not be listed or current if none of its endpoints is a member, or if it has
+//   connected to a stray (a node of another store). It is then restarted. `residents.ts` checks
+//   which store a client chooses.
+// - A call may fail with `different_clusters` after the service has connected to a stray, or after
+//   the store was replaced.
+// - The check deletes the meddler's keys that have no lease, since a service would wait for them
+//   for ever. It leaves an edited key if the service that created it still runs and cannot have
+//   changed stores. That service must undo the edit.
 
 import { connect, type ConnectedClient, type Mirror, put, type Registration } from "@raftkv/client";
 import { checkStates, describeState } from "../checks/mirrors.ts";
@@ -24,7 +37,7 @@ import { Process } from "../world/process.ts";
 import { connectOptionsOf } from "./native_client.ts";
 import { judgeError, USER_ADDRESSES } from "./virtual_user.ts";
 
-/** The fleet as a part of a plan. */
+/** The entry by which the plan of a run enables the fleet. */
 export const FLEET: Happening = {
   name: "fleet",
   what: "services mirror a prefix and register their keys, while somebody meddles with those",
@@ -39,16 +52,16 @@ const LIFE_MS_MEAN = 40_000;
 const MEDDLING_MS_MEAN = 700;
 const POLL_MS = 200;
 
-/** The time in which a service must recover, although some of its endpoints are silent. */
+/** The time in which a service must recover, even if some of its endpoints do not respond. */
 const RECOVERY_MS_MAX = 40_000;
 
-/** A close that ends sooner has not given up its revocation for lack of time. */
+/** A close that ends within this time cannot have timed out, so it must have revoked the lease. */
 const QUICK_CLOSE_MS = 900;
 
 interface Service {
-  /** Its name, which is also the value of its key. */
+  /** The name of the service, which is also the value that it registers. */
   readonly name: string;
-  /** Its key without the prefix. */
+  /** The key that the service registers, without the prefix. */
   readonly wanted: string;
   readonly kv: ConnectedClient;
   readonly process: Process;
@@ -58,7 +71,7 @@ interface Service {
   registration?: Registration;
 }
 
-/** The services of a run. It must be created before the first node starts. */
+/** The services of a run. Create it before the first node starts, so that it sees every change. */
 export class Fleet {
   readonly #operator: Operator;
   readonly #site: VirtualCluster;
@@ -67,7 +80,7 @@ export class Fleet {
   readonly #checker: RegistrationChecker;
   readonly #services = new Set<Service>();
   #count = 0;
-  /** Whether the meddler rests, and no service ends by chance. */
+  /** Whether a check is in progress. The meddler then pauses, and no service is ended at random. */
   #isCalm = false;
   #isOver = false;
 
@@ -89,7 +102,10 @@ export class Fleet {
     });
   }
 
-  /** Checks that all services are listed and current, and closes one. No fault may be left. */
+  /**
+   * Checks that all wanted keys are listed and all mirrors are current. It then closes one service,
+   * whose key must disappear. The caller must have ended all faults.
+   */
   async check(): Promise<void> {
     const { world, store } = this.#site;
     this.#isCalm = true;
@@ -128,7 +144,7 @@ export class Fleet {
     });
   }
 
-  /** Ends a service now and then, and starts the missing ones. */
+  /** Kills or closes services at random, and starts a new one if too few are running. */
   #supervise(): void {
     const dice = this.#dice;
     for (const service of this.#services) {
@@ -179,7 +195,7 @@ export class Fleet {
     return firstStore !== this.#site.store || this.#site.straysMetBy(process).length > 0;
   }
 
-  /** Closes the registration, or only its client. */
+  /** Ends a service cleanly, by closing either its registration or just its client. */
   async #close(service: Service): Promise<void> {
     this.#forget(service, "closes");
     if (this.#dice.chance(0.5)) await service.registration?.close();
@@ -210,7 +226,10 @@ export class Fleet {
     if (dice.chance(0.6)) await kv.put(key, value, dice.chance(0.5) ? { ttl: TTL_SECONDS } : {});
   }
 
-  /** Waits until the store and the services agree, and fails the run otherwise. */
+  /**
+   * Waits until the keys in the store match the services and their mirrors. Fails the run if that
+   * takes longer than `RECOVERY_MS_MAX`.
+   */
   async #settle(): Promise<void> {
     const { world } = this.#site;
     const endMs = world.nowMs + RECOVERY_MS_MAX;

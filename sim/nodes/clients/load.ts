@@ -1,11 +1,19 @@
-// Runs the workloads on virtual nodes. Steps begin at random times, whether or not earlier ones
-// have ended. This file also decides which steps must end after a storm (I39).
+// Runs the workloads of `../workloads/` against the simulated cluster. `../storm.ts` starts their
+// steps at random times, whether or not earlier ones have ended. Each step is run by a simulated
+// client program, also called a user. A ledger records the writes for the final check.
+//
+// I39: Every step ends once the faults have ended. `../storm.ts` waits for the steps in `open`.
+//
+// A violation:
+// 1. A client waits for a response from a node that loses power.
+// 2. The client neither times out nor tries another member.
+// 3. The step is still open a minute after the last fault.
 //
 // Exceptions:
 // - A step need not end if none of its client's endpoints is a member any more. A watch would wait
 //   for ever.
-// - The step of a plain client need not end if its node has not stayed up. The client may never
-//   notice that.
+// - The step of a plain client, which uses one node and never retries, need not end if that node
+//   has not stayed up. The client may never notice that.
 // - Once a clock has been wrong, a `ttl` may end early by 2% of the time since then. The leader's
 //   clock may run that much too fast.
 
@@ -30,7 +38,7 @@ import { destinationOf, hasStayedUp } from "./node_checks.ts";
 import { QuietWatch } from "./quiet_watch.ts";
 import { judgeError, VirtualUser, type VirtualUserOptions } from "./virtual_user.ts";
 
-/** The workloads of every run. The others are left out of most, so that each gets enough steps. */
+/** The workloads that every run has. Most runs omit the others, so that each gets enough steps. */
 const ALWAYS: readonly string[] = ["numbers", "locks"];
 
 /** The workloads that a plan may have. With `access`, all clients need tokens. */
@@ -42,13 +50,18 @@ export const OPTIONAL_WORKLOADS: readonly Happening[] = Object.keys(WORKLOADS)
     share: name === "access" || name === "queues" ? 0.25 : 0.08,
   }));
 
-/** One program of each row runs at a time. */
+/** The protocols of the client slots. Each slot has one current program, which gets new steps. */
 const ROWS = ["native", "native", "plain", "plain", "etcd", "denoKv"] as const;
 
-/** The mean number of steps after which a program gives way to a new one, with present addresses. */
+/**
+ * The mean number of steps after which a slot gets a new program, which knows the current
+ * addresses.
+ */
 const STEPS_OF_A_PROGRAM = 12;
 
-/** The share of the steps that each workload but `numbers` gets. */
+/**
+ * The probability with which each workload other than `numbers` is drawn. `numbers` gets the rest.
+ */
 const STEP_SHARE = 0.07;
 
 /** The time in which a request ends by its own timeout, even if its node is gone. */
@@ -66,7 +79,7 @@ interface Step {
   readonly isOwed: () => boolean;
 }
 
-/** The programs that use one store. */
+/** The client programs that run the workloads on one store. */
 export class VirtualLoad implements Load {
   readonly ledger: Ledger;
   /** The number of steps that have succeeded. */
@@ -82,14 +95,15 @@ export class VirtualLoad implements Load {
   #token: string | undefined;
   #userCount = 0;
 
-  /** @param name A word that no other load of the run has. */
+  /** @param name A name that no other load of the run has. The first load must be named `first`. */
   constructor(site: VirtualCluster, name: string) {
     const { world, plan: { faults } } = site;
     this.#site = site;
     this.#name = name;
     this.#dice = world.diceFor(`load ${name}`);
     const hasDateJumped = () => site.hasDateJumped;
-    // A key expires by the clock of its leader, which may run fast after a fault.
+    // A key expires by the leader's clock, which may run fast after a clock fault. The ledger
+    // therefore gets the latest time that such a clock could have reached.
     const nowMs = () => world.nowMs + DRIFT_MAX * Math.max(0, world.nowMs - site.driftsSinceMs);
     this.ledger = new Ledger(nowMs, { hasDateJumped });
     const context = {
@@ -107,7 +121,10 @@ export class VirtualLoad implements Load {
     return new Set(this.#steps.values().filter(({ isOwed }) => isOwed()));
   }
 
-  /** Creates the token of the programs, and deletes what an earlier load has left in a restored store. */
+  /**
+   * Creates the programs' token if the store needs one, and deletes the keys that an earlier load
+   * has left in a restored store. It starts the quiet watch if the plan has a short history.
+   */
   async prepare(job: Job): Promise<void> {
     const { application, plan, world } = this.#site;
     await this.asRoot(job, "exception", async (root) => {
@@ -148,7 +165,7 @@ export class VirtualLoad implements Load {
     for (const user of this.#users) user.kill();
   }
 
-  /** Checks all that the programs were told against the final state. */
+  /** Compares all responses that the programs have received with the final state. */
   async judge(job: Job): Promise<void> {
     const { ledger } = this;
     const isForeign = (key: string) => !LEDGER_PREFIXES.some((prefix) => key.startsWith(prefix));
@@ -162,7 +179,10 @@ export class VirtualLoad implements Load {
     }
   }
 
-  /** Repeats work at the members until it succeeds. A failed assertion breaks `rule`. */
+  /**
+   * Runs `work` as a root user of all members, and retries it after failed requests. A failed
+   * assertion is reported as a violation of `rule`.
+   */
   async asRoot(job: Job, rule: Rule, work: (root: VirtualUser) => Promise<void>): Promise<void> {
     const site = this.#site;
     const endpoints = [...site.members].map(({ url }) => url);
@@ -175,7 +195,7 @@ export class VirtualLoad implements Load {
     root.kill();
   }
 
-  /** Starts a program, and draws the options that are not given. The caller ends it. */
+  /** Starts a client program, with random values for omitted options. The caller must kill it. */
   createUser(options: Partial<VirtualUserOptions>): VirtualUser {
     const dice = this.#dice;
     const urls = dice.shuffled(this.#site.machines).map(({ url }) => url);
@@ -212,7 +232,7 @@ export class VirtualLoad implements Load {
     return this.#rows[row] = this.#addUser({ protocol: ROWS[row]! });
   }
 
-  /** Returns a function that says whether a step which begins now still has to end. */
+  /** Returns a function that tells whether a step which begins now is still required to end. */
   #debtOf({ client, program }: VirtualUser): () => boolean {
     const site = this.#site;
     const endMs = site.world.nowMs + REQUEST_MS_MAX;

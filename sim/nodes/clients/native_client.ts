@@ -1,4 +1,6 @@
-// The real client, `@raftkv/client`, over HTTP or WebSockets.
+// Runs the real client, `@raftkv/client`, in the simulator, over HTTP or WebSockets. This file
+// gives it the virtual network and timers, and adapts it to the `StoreClient` interface of the
+// workloads.
 
 import {
   type Client,
@@ -19,7 +21,10 @@ import {
   type WatchMessage,
 } from "./store_client.ts";
 
-/** Returns the options of a real client that runs in a virtual process, with Deno's `fetch`. */
+/**
+ * Returns the options that make a real client run in a virtual process. Its `fetch` resends
+ * requests as Deno's does.
+ */
 export function connectOptionsOf(
   program: Program,
   transport: "HTTP" | "WebSocket" = "HTTP",
@@ -31,7 +36,8 @@ export function connectOptionsOf(
     token: program.token,
     discover: endpoints.length > 1,
     fetch: new HttpClient(network, process, "resending").fetch,
-    // The client has a `fetch` that sends once in Deno and Node, and none in browsers.
+    // In Deno and Node, the client also has a `fetch` that never resends. In browsers it does not.
+    // The simulator covers both cases.
     ...dice.chance(0.5) ? { fetchOnce: new HttpClient(network, process, "pooled").fetch } : {},
     webSocket: transport === "WebSocket" &&
       ((url, protocol) => new VirtualWebSocket(network, process, { url, protocol })),
@@ -40,7 +46,7 @@ export function connectOptionsOf(
   };
 }
 
-/** Returns the requests of the real client. */
+/** Adapts a real client to `StoreClient`. */
 export function nativeClient(kv: Client, random: () => number): StoreClient {
   return {
     isPlain: false,
@@ -71,7 +77,10 @@ export function nativeClient(kv: Client, random: () => number): StoreClient {
   };
 }
 
-/** Watches as a program does that restarts now and then, and resumes after its last event. */
+/**
+ * Watches a prefix. It closes the watch at random and resumes after the last event, as a program
+ * does that restarts.
+ */
 async function* watch(
   kv: Client,
   { random, ...options }: { prefix: string; signal: AbortSignal; random: () => number },
@@ -88,7 +97,8 @@ async function* watch(
         bookmarks: true,
       });
       for await (const event of events) {
-        // A node that is behind this client's last write has no bookmark to begin with.
+        // A node that is behind this client's last write sends no initial bookmark. The first event
+        // may thus be a change, and the watch then began one revision earlier.
         if (after === null && event.type !== "reset") {
           yield { kind: "start", revision: event.revision - (event.type === "bookmark" ? 0 : 1) };
         }
@@ -104,7 +114,7 @@ async function* watch(
   }
 }
 
-/** Converts an event of the real client. */
+/** Converts a watch event of the real client into a `WatchMessage`. */
 export function messageOf(event: WatchEvent): WatchMessage {
   const { revision } = event;
   if (event.type === "reset") return { kind: "start", revision, entries: event.entries };
@@ -121,7 +131,9 @@ export async function listEntries(kv: Client, prefix: string): Promise<Entry[]> 
   return (await Array.fromAsync(kv.list({ prefix, pageSize: 1_000 }))).map(entryOf);
 }
 
-/** Converts an entry of the HTTP interface. A number that etcd's API wrote is a text there. */
+/**
+ * Converts an entry of the HTTP API. A number that was written through etcd's API arrives as text.
+ */
 export function entryOf({ key, value, version, modRevision }: StoredEntry): Entry {
   return { key, value: Number(value), version, revision: modRevision };
 }

@@ -1,11 +1,13 @@
-// The checks of a request that need to know its node, and so exist only in the simulator.
+// Checks of requests that need to know the state of the node behind them, which only the simulator
+// does. `virtual_user.ts` wraps each client in them. Most apply only to plain clients, which use
+// one node and never retry.
 //
 // I57: A node does not go back in time. A stale read or a new watch shows at least the revision
 // that the node had before its start. After a clean stop, the node serves stale reads without a
 // leader.
 //
-// I58: A change of leader fails no write or linearizable read that has time left. A write does not
-// time out while a later write at the same node succeeds.
+// I58: A write or linearizable read that has time left does not fail because the leader changes. A
+// write does not time out while a later write at the same node succeeds.
 //
 // A violation:
 // 1. A client sends a write to a follower, with a timeout of five seconds.
@@ -15,8 +17,9 @@
 // Exceptions:
 // - A client that retries hides the responses of its node. Only the revisions of its stale reads
 //   are checked, and only if it cannot change its node.
-// - A request may fail if its node stops or restarts, is a stray, or is expected to exit. It may
-//   also fail once the operator has decided to remove or replace that member.
+// - A request may fail if its node stops or restarts, is a stray (a node of another store), or is
+//   expected to exit. It may also fail once the operator has decided to remove or replace that
+//   member.
 // - I58 is not checked at a node that installs a snapshot meanwhile, or below cluster version 5.
 //   The node may then not find the write's outcome in its log.
 // - A node may refuse a stale read after a crash or an I/O error, after a stop with a full disk, on
@@ -37,28 +40,31 @@ export interface Destination {
   readonly run: NodeRun;
 }
 
-/** The program of a client. */
+/** The client program that makes a request, and its cluster. */
 export interface Caller {
   readonly site: VirtualCluster;
   readonly name: string;
   readonly program: Program;
-  /** Whether all its requests go to its first endpoint. */
+  /** Whether all requests of the program go to its first endpoint. */
   readonly isPinned: boolean;
 }
 
-/** Returns the node at the first endpoint of a program, if it serves now. */
+/** Returns the node at the first endpoint of a program, or null if it is down or still starting. */
 export function destinationOf(site: VirtualCluster, program: Program): Destination | null {
   const machine = machineOf(site, program);
   return machine?.run?.node ? { machine, run: machine.run } : null;
 }
 
-/** Whether a node has run since a request began, and is a member that is not expected to stop. */
+/**
+ * Whether the process that got a request is still running, as a member that is not expected to
+ * stop.
+ */
 export function hasStayedUp({ store }: VirtualCluster, { machine, run }: Destination): boolean {
   return machine.run === run && !run.isStopping && !store.dismissed.has(machine.nodeId) &&
     machine.expectedErrors.length === 0 && !machine.isStray;
 }
 
-/** Returns a client that checks its node, and adds its responses to the trace. */
+/** Wraps a client in the checks of this file, and adds its responses to the trace. */
 export function withNodeChecks(client: StoreClient, caller: Caller): StoreClient {
   const { site, name, program } = caller;
   const { isPlain, storeKeyOf } = client;
@@ -83,7 +89,8 @@ export function withNodeChecks(client: StoreClient, caller: Caller): StoreClient
     watch: client.watch && async function* (prefix, signal) {
       const checkRevision = pastCheckOf(caller);
       for await (const message of client.watch!(prefix, signal)) {
-        // The real client may name the revision of a write of its own instead of "now".
+        // The real client may start a watch at the revision of its own last write, and not at the
+        // node's current one. Only plain clients are therefore checked.
         if (message.kind === "start" && isPlain) checkRevision(message.revision);
         yield message;
       }
@@ -98,7 +105,7 @@ interface Request extends Caller {
   readonly destination: Destination | null;
 }
 
-/** Checks that a write or a linearizable read does not fail for a change of leader. */
+/** Checks that a write or a linearizable read does not fail because the leader changes (I58). */
 async function withLeader<T>(
   response: Promise<T>,
   { site, program: { timeoutMs }, destination, isWrite }: Request & { readonly isWrite: boolean },
@@ -120,7 +127,8 @@ async function withLeader<T>(
   } else if (code !== null && LEADERLESS.has(code)) {
     const leftMs = Math.round(startMs + timeoutMs - world.nowMs);
     check.leaderChange(world.nowMs >= endMs, `${code} with ${leftMs} ms left`);
-    // The request reached the node by this time, and a node proposes writes in their order.
+    // The request had reached the node by `arrivedMs`. A node proposes writes in the order of their
+    // arrival, so a write that began later must not succeed while this one times out.
     const arrivedMs = world.nowMs - timeoutMs + EARLY_MS;
     const later = run.plainWrites.find((each) => each.startMs > arrivedMs && each.endMs < endMs);
     const evidence = `${code}, although a later write succeeded at ${later?.endMs} ms`;
@@ -129,7 +137,7 @@ async function withLeader<T>(
   return response;
 }
 
-/** Checks that a node serves a stale read from the state that it had before its start, or a later one. */
+/** Checks that a stale read shows at least the state that the node had before its start (I57). */
 async function fromOwnState(response: Promise<Count>, request: Request): Promise<Count> {
   const { site, destination } = request;
   const checkRevision = pastCheckOf(request);
@@ -148,12 +156,12 @@ async function fromOwnState(response: Promise<Count>, request: Request): Promise
   return response;
 }
 
-/** Returns a check that a revision is not older than what the caller's node had before its start. */
+/** Returns a function that fails if a revision is older than the caller's node may show (I57). */
 function pastCheckOf({ site, program, isPinned }: Caller): (revision: number) => void {
   const past = machineOf(site, program)?.past;
   const least = past?.revision ?? 0;
   return (revision) => {
-    // Another directory may have come to the address meanwhile.
+    // The address may have been given to a node with another data directory meanwhile.
     if (!isPinned || machineOf(site, program)?.past !== past) return;
     check.time(revision >= least, `Its node shows revision ${revision}, and owes ${least}`);
   };
@@ -171,6 +179,6 @@ const LEADERLESS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * The time by which a node may respond before the client's deadline, so that the response arrives.
+ * A node may report a timeout this long before the deadline, so that its response arrives in time.
  */
 const EARLY_MS = 250;

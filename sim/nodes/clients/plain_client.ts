@@ -1,4 +1,6 @@
-// A program that speaks plain HTTP to one node, as `curl` does: without idempotency keys or retries.
+// A minimal client of the HTTP API, for the workloads and the simulated operator. Like `curl`, it
+// talks to one node, without idempotency keys or retries. The caller therefore sees exactly what
+// that node responds.
 
 import type { Fetch, StoredEntry, Timers } from "@raftkv/client";
 import type { FailureBody } from "@raftkv/core/api";
@@ -23,14 +25,14 @@ interface WatchLine {
   readonly events?: readonly { readonly kv: StoredEntry }[];
 }
 
-/** The node and the surroundings of a client. */
+/** The URL of the node, and the token, timeout, timers and `fetch` that the client uses. */
 export interface PlainOptions extends Pick<Program, "token" | "timeoutMs"> {
   readonly url: string;
   readonly timers: Timers;
   readonly send: Fetch;
 }
 
-/** Returns the client of the first endpoint of a virtual program. */
+/** Returns a client of the node at the first endpoint of a simulated program. */
 export function plainClientOf({ network, process, endpoints, ...options }: Program): PlainClient {
   const { fetch: send } = new HttpClient(network, process, "pooled");
   return new PlainClient({ ...options, url: endpoints[0]!, timers: timersOf(process), send });
@@ -45,7 +47,10 @@ export class PlainClient implements StoreClient {
     this.#options = options;
   }
 
-  /** Sends a request, and reads its whole response. */
+  /**
+   * Sends a request, and reads its whole response. Rejects with a `Failure` unless the status is
+   * 2xx.
+   */
   fetch(target: string, init: RequestInit = {}): Promise<Response> {
     const timeout = `${target.includes("?") ? "&" : "?"}timeout=${this.#options.timeoutMs}ms`;
     const timed = target === "/metrics" ? target : target + timeout;
@@ -83,7 +88,7 @@ export class PlainClient implements StoreClient {
     let hasStarted = false;
     for await (const { type, revision, events = [] } of linesOf<WatchLine>(response)) {
       for (const { kv } of events) yield { ...kv, kind: "change", revision };
-      // One line has all events of its revision.
+      // One line contains all events of its revision, so the watch is complete up to that revision.
       if (type === "bookmark" || type === "events") {
         yield { kind: hasStarted ? "progress" : "start", revision };
       }

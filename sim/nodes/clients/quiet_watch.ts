@@ -1,8 +1,10 @@
 // I27, for a watch of etcd's API on keys that seldom change: The watch misses no event. A node
 // cancels it as compacted only if its keys may have changed in the compacted revisions.
 //
-// The watch is often disconnected while the store compacts. It resumes on any node as Go's client
-// does: after its last response, or at its creation. This file also writes its keys.
+// `load.ts` runs this watch when the nodes keep only a short history. The watch is often
+// disconnected while the store compacts. It resumes on a random node as etcd's Go client does:
+// after its last response, or at the revision of its creation. This file also writes the watched
+// keys.
 //
 // A violation:
 // 1. The watch disconnects at revision 10.
@@ -12,7 +14,8 @@
 // Exceptions:
 // - A cancellation is accepted after an expiring, failed or unfinished write of the watched keys.
 //   The checker does not know the revision of that change.
-// - It is accepted at the revision of a restore, which compacts that revision too.
+// - It is accepted if the watch resumes at the revision at which the store was restored. A restore
+//   compacts that revision too.
 // - It is accepted for a watch that was created below cluster version 8. Those versions keep no
 //   record of compacted deletions.
 
@@ -26,7 +29,7 @@ import { type Destination, destinationOf, hasStayedUp } from "./node_checks.ts";
 import type { Program } from "./store_client.ts";
 import { judgeError } from "./virtual_user.ts";
 
-/** The keys of one watch. */
+/** The keys of one watch, and the progress of that watch. */
 interface Keys {
   readonly prefix: string;
   readonly matches: (key: string) => boolean;
@@ -37,7 +40,7 @@ interface Keys {
   checker?: WatchChecker;
 }
 
-/** Follows some keys through compactions and restarts. After a cancellation it begins with other keys. */
+/** Watches a prefix through compactions and restarts. After a cancellation it uses a new prefix. */
 export class QuietWatch {
   readonly #site: VirtualCluster;
   readonly #program: Program;
@@ -58,7 +61,7 @@ export class QuietWatch {
     this.#keys = this.#newKeys();
   }
 
-  /** Watches and writes until the watch is drained. */
+  /** Watches and writes until `drain` is called. */
   async run(): Promise<void> {
     const { process, dice } = this.#program;
     this.#site.world.spawn(() => this.#write());
@@ -76,8 +79,9 @@ export class QuietWatch {
   }
 
   /**
-   * Checks that a node which stays up delivers all events, and ends the watch. In a cluster of an earlier
-   * version, the node must also tell it a recent revision.
+   * Waits until the watch has received all events, and ends it. The run fails if that takes too
+   * long at a node that stays up. Below cluster version 8, the node must also have sent the watch a
+   * recent revision to resume from.
    */
   async drain(): Promise<void> {
     const { revision } = this.#ledger;
@@ -98,7 +102,7 @@ export class QuietWatch {
     this.#leave.abort();
   }
 
-  /** Whether the node of the watch has the version with resumable watches. */
+  /** Whether the watch's current node is at a cluster version with resumable watches. */
   get #hasVersion(): boolean {
     const version = this.#destination?.run.node?.service.clusterVersion ?? 0;
     return version >= STATE_VERSIONS.resumableWatches;
@@ -139,7 +143,7 @@ export class QuietWatch {
       this.#ledger.changes(matches).some(({ revision }) =>
         next < revision && revision < compactRevision
       );
-    // A restore raises the floor above its own revision.
+    // A restore compacts its own revision too, so a watch cannot resume there.
     const hasCause = mayHaveMissed || !this.#isResumable || next === store.restoredRevision;
     check.watch(hasCause, `It cannot resume at ${next}, and missed nothing`);
     world.hit("a quiet watch ends since its events were compacted");
@@ -175,7 +179,9 @@ export class QuietWatch {
     keys.doubts--;
   }
 
-  /** Writes more revisions than the history keeps. */
+  /**
+   * Writes an unwatched key more often than the history has revisions, which forces a compaction.
+   */
   async #fillHistory(client: EtcdClient): Promise<void> {
     const length = 1.25 * this.#site.plan.historyRevisions!;
     await Promise.all(Array.from({ length }, () => client.put("own/busy", 0)));
@@ -197,5 +203,5 @@ export class QuietWatch {
     judgeError(this.#site, error, { who: "the quiet watch", rule: "watch" });
 }
 
-/** The time after the last fault in which it must have been told. */
+/** The time after the last fault in which the watch must catch up. */
 const DRAIN_MS_MAX = 40_000;

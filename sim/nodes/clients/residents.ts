@@ -1,6 +1,9 @@
-// I69: A client keeps to its store while that store serves, and follows the one that replaces it.
-// The residents are long-lived programs that stay through storms and disasters, and may meet stray
-// nodes. Each writes one key after the other.
+// I69: A client keeps using its store while that store serves, and moves to a store that replaces
+// it.
+//
+// `../run.ts` checks this with the residents: two long-lived real clients that run through all
+// faults and disasters. Each writes one new key after another. Unlike the clients of the workloads,
+// they may connect to a stray, which is a node of another store.
 //
 // A violation:
 // 1. A resident writes a key to the real store.
@@ -9,12 +12,12 @@
 //
 // Exceptions:
 // - Two writes are compared only at a leader that has had its quorum since before the first, while
-//   no fault delayed a response. A client may otherwise take its store for gone.
-// - They are not compared below cluster version 6, where stores have no id.
+//   no fault delayed a response. A client may otherwise conclude that its store is gone.
+// - Writes are not compared below cluster version 6, where stores have no id.
 // - A resident need not follow the new store if none of its endpoints is a member.
 // - A write may fail with `different_clusters` if the client has recently met a stray, or began at
-//   one. It may also fail so if a later store runs at an endpoint that the client never knew as a
-//   member.
+//   one. It may also fail with that code if a later store runs at an endpoint that the client never
+//   knew as a member.
 // - A resident that began at a stray is restarted once the stray is gone. It could not know the
 //   real store.
 
@@ -39,20 +42,23 @@ interface Resident {
   readonly name: string;
   readonly client: Client;
   readonly program: Program;
-  /** Whether a later store runs at an endpoint that its client cannot know as a member. */
+  /** Whether a newer store runs at an endpoint that the client cannot have known as a member. */
   readonly seesUnknownStore: () => boolean;
-  /** Whether it has got a response before it met any stray node, and so began with the right store. */
+  /**
+   * Whether a write succeeded before the client connected to any stray, so it began at the real
+   * store.
+   */
   hasBegunRight?: boolean;
   /** The times at which its requests began. */
   readonly startsMs: number[];
   last: Write | null;
 }
 
-/** One real client for each transport. */
+/** Runs two residents, one over HTTP and one over WebSockets. */
 export class Residents {
   /**
-   * Whether a disaster is in progress. The residents then write more often, as they do beside a
-   * stray.
+   * Whether a disaster or a breach of Raft's assumptions is in progress. The residents then write
+   * more often, as they do while a stray runs, and are not restarted at random.
    */
   isBusy = false;
   readonly #operator: Operator;
@@ -82,7 +88,10 @@ export class Residents {
     for (const { program } of this.#present.values()) program.process.kill({ isPowerCut: false });
   }
 
-  /** Checks that each program that knows a member gets a write through. Only one store may be left. */
+  /**
+   * Checks that each resident with a member among its endpoints completes a new write. The caller
+   * must ensure that only one store is still running.
+   */
   async checkFollowing(): Promise<void> {
     const { world, members } = this.#site;
     const startMs = world.nowMs;
@@ -103,7 +112,7 @@ export class Residents {
     while (!this.#isOver) {
       const { process, endpoints } = resident.program;
       const isOutdated = [...site.machines].some(({ url }) => !endpoints.includes(url));
-      // A program that has begun with the store of a stray needs a restart once that is gone.
+      // A client that began with the store of a stray needs a restart once the stray is gone.
       const isMisled = !resident.hasBegunRight && site.strays.length === 0 &&
         site.straysMetBy(process).length > 0;
       if (isMisled || (!this.isBusy && dice.chance(isOutdated ? 0.5 : 0.05))) {
@@ -123,7 +132,7 @@ export class Residents {
     const process = new Process(world, "10.1.1.1");
     const program = { network, process, dice, endpoints, token, timeoutMs: 3_000 };
     const listed = new Set(store.configurations.committed.members.map(({ url }) => url));
-    // A client that began while its store stopped may never have got the members.
+    // A client that started while its store was stopping may never have received the member list.
     const isKnown = (url: string) => listed.has(url) && resident.last !== null;
     const seesUnknownStore = () =>
       this.#site.store !== store &&
@@ -146,7 +155,8 @@ export class Residents {
     const key = `resident/${++this.#count}`;
     const write = { key, startMs: site.world.nowMs };
     user.startsMs.push(write.startMs);
-    // The client decides by the responses that it has got, also if their node has stopped since.
+    // The client acts on responses that it has received, even if their node has stopped since. So
+    // this is evaluated before the write as well as after it.
     const sawUnknownStore = user.seesUnknownStore();
     const result = await orFailure(user.client.put(key, 1));
     const strays = site.straysMetBy(user.program.process);
@@ -163,7 +173,10 @@ export class Residents {
     user.last = write;
   }
 
-  /** Checks that a steady leader that has a program's last write has its next one, too. */
+  /**
+   * Checks that a leader which has a resident's previous write also has its next one. Only leaders
+   * that have had a quorum without faults since before the previous write are asked.
+   */
   async #checkSameStore({ name, program, last }: Resident, next: Write): Promise<void> {
     const { world, machines } = this.#site;
     if (last === null) return;
@@ -194,7 +207,7 @@ export class Residents {
     if (!this.#isOver) world.queue.after(OBSERVE_MS, this.#observe);
   };
 
-  /** Whether nothing delays a response, and each leader has the id that tells its store from others. */
+  /** Whether no fault delays responses, and every leader is at a cluster version with store ids. */
   #isCalm(): boolean {
     const { network, machines } = this.#site;
     const lacksId = ({ run }: Machine) =>
@@ -215,8 +228,11 @@ function leadsQuorum({ run, configuration, nodeId }: Machine): boolean {
 
 const OBSERVE_MS = 20;
 
-/** The time in which a client must reach the only store, although some of its endpoints are silent. */
+/** The time in which a client must reach the only store, even if some endpoints do not respond. */
 const FOLLOW_MS_MAX = 30_000;
 
-/** The time that a client needs to find that a stray node has fallen silent. Only a request makes it ask. */
+/**
+ * The time that a client needs to notice that a stray has stopped responding. It counts from a
+ * request, because only a request makes the client check.
+ */
 const STRAY_MEMORY_MS = 5_000;

@@ -1,4 +1,5 @@
-// The requests of the workload to a client, whichever interface it speaks.
+// The interface through which the workloads use a client of any protocol: the native client, plain
+// HTTP, etcd's gRPC or Deno KV. This file also has the types and helpers that those clients share.
 
 import type { Outcome, StoredEntry, Timers, Value } from "@raftkv/client";
 import type { Dice } from "../world/dice.ts";
@@ -9,9 +10,9 @@ import type { Process } from "../world/process.ts";
 export interface Entry {
   readonly key: string;
   readonly value: number;
-  /** The number of writes that the key has had. Deno KV does not tell it. */
+  /** The number of writes that the key has had. Deno KV's protocol does not report it. */
   readonly version?: number;
-  /** The revision of the last one. */
+  /** The revision of the last write. */
   readonly revision: number;
 }
 
@@ -33,7 +34,10 @@ export interface WatchedChange {
   readonly revision: number;
 }
 
-/** A message of a watch: where it starts, a revision up to which it has had all events, or an event. */
+/**
+ * A message of a watch. `start` gives the revision after which events follow, `progress` a revision
+ * up to which all events have been delivered, and `change` one event.
+ */
 export type WatchMessage =
   | { readonly kind: "start"; readonly revision: number; readonly entries?: readonly StoredEntry[] }
   | { readonly kind: "progress"; readonly revision: number }
@@ -41,21 +45,29 @@ export type WatchMessage =
 
 /** A client. Its requests reject with a {@linkcode Failure}, or with the client's own `KvError`. */
 export interface StoreClient {
-  /** Returns the name of a key in the store, if that is another. */
+  /**
+   * Returns the key that the store uses for a client's key. It is absent if the two are the same.
+   */
   readonly storeKeyOf?: ((key: string) => string) | undefined;
-  /** Whether it sends each request once, and so shows what the node has answered. */
+  /**
+   * Whether the client is plain: it sends each request once, to one node, and so shows that node's
+   * response.
+   */
   readonly isPlain: boolean;
   /** Writes a key, and returns the revision. */
   put(key: string, value: number): Promise<number>;
   /** Reads a key linearizably. */
   get(key: string): Promise<Entry | null>;
-  /** Counts the keys with a prefix, and returns the revision at which it did. */
+  /** Counts the keys with a prefix, and returns the count with the revision of the read. */
   readonly count?: ((prefix: string, consistency: Consistency) => Promise<Count>) | undefined;
-  /** Watches a prefix from now on, until the signal aborts. After a compaction it starts again or ends. */
+  /**
+   * Watches a prefix from now on, until the signal aborts. If events that it needs were compacted,
+   * the watch yields a new `start` or ends.
+   */
   readonly watch?:
     | ((prefix: string, signal: AbortSignal) => AsyncGenerator<WatchMessage>)
     | undefined;
-  /** Waits for the lock of its protocol, and holds it during `work`. */
+  /** Acquires the lock that the clients of this protocol share, and holds it during `work`. */
   readonly withLock?:
     | ((options: LockOptions, work: (hold: Hold) => Promise<void>) => Promise<void>)
     | undefined;
@@ -67,9 +79,9 @@ export interface LockOptions {
   readonly timeoutMs: number;
 }
 
-/** A lock that a client has got. */
+/** A lock that a client has acquired. */
 export interface Hold {
-  /** Whether the client believes that it still has the lock, if it keeps track of that. */
+  /** Whether the client believes that it still holds the lock. Absent if it does not track that. */
   isHeld?(): boolean;
   /** Writes a key. Returns null if the store refuses, because the lock is lost. */
   put(key: string, value: number): Promise<FencedWrite | null>;
@@ -82,7 +94,9 @@ export interface FencedWrite {
   readonly revision: number;
 }
 
-/** A request that the node has refused, or has not answered: the code is then `no_response`. */
+/**
+ * The error of a request that a node has refused. Its code is `no_response` if no response came.
+ */
 export class Failure extends Error {
   override readonly name = "Failure";
   readonly code: string;
@@ -100,16 +114,16 @@ export function noResponse(error: unknown): Failure {
   return new Failure({ code: "no_response", outcome: "unknown", message: String(error) });
 }
 
-/** The surroundings of a client. */
+/** A simulated client program: its process, its network and its connection settings. */
 export interface Program {
   readonly network: Network;
   readonly process: Process;
   readonly dice: Dice;
-  /** The URLs of the nodes that it knows. A plain client uses the first. */
+  /** The URLs of the nodes that the program knows. A plain client uses only the first. */
   readonly endpoints: readonly string[];
   /** Its bearer token, if it needs one. */
   readonly token?: string | undefined;
-  /** The time of a request. */
+  /** The timeout of each request. */
   readonly timeoutMs: number;
 }
 
@@ -122,7 +136,10 @@ export function timersOf(process: Process): Timers {
   };
 }
 
-/** Runs a request of a plain client, which gives up a while after the node should have answered. */
+/**
+ * Runs a request of a plain client. It aborts the request a second after the timeout, by which the
+ * node should have responded.
+ */
 export async function withDeadline<T>(
   { timers, timeoutMs }: { readonly timers: Timers; readonly timeoutMs: number },
   request: (signal: AbortSignal) => Promise<T>,

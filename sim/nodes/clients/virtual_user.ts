@@ -1,4 +1,5 @@
-// A user of the workloads in a virtual process, and the check of its errors.
+// A simulated client program, on which `load.ts` runs the steps of the workloads. This file also
+// has `judgeError`, which decides whether an error of a simulated client is acceptable.
 //
 // I61: A request fails only in a way that a correct program must expect.
 //
@@ -10,7 +11,8 @@
 // Exceptions:
 // - The codes in `../workloads/checkers/failures.ts` are always accepted. Faults, contention or
 //   compaction can explain them, and the check does not ask which did.
-// - A refusal for lack of room is accepted once `quota` or `full-disk` has begun.
+// - A refusal for lack of space is accepted once the procedure `quota` or the fault `full-disk` has
+//   begun.
 
 import { AssertionError } from "@std/assert";
 import type { Rule } from "../rules.ts";
@@ -26,7 +28,7 @@ import { connectOptionsOf } from "./native_client.ts";
 import { withNodeChecks } from "./node_checks.ts";
 import type { Program } from "./store_client.ts";
 
-/** The choices of a program. */
+/** The options of a simulated client program. */
 export interface VirtualUserOptions extends Pick<Program, "endpoints" | "token" | "timeoutMs"> {
   /** A name that no other user of the run has. */
   readonly name: string;
@@ -38,9 +40,10 @@ export interface VirtualUserOptions extends Pick<Program, "endpoints" | "token" 
 export const USER_ADDRESSES: readonly string[] = ["10.1.0.1", "10.1.0.2", "10.1.0.3"];
 
 /**
- * A process that never hears from another store, since the checkers know only one history. It
- * cannot connect to a stray node, and dies if a node that it has reached turns out to be one. The
- * clients in `residents.ts` meet those nodes instead.
+ * A process that never receives a response from another store, since the checkers know only one
+ * history. A node of another store is called a stray. `VirtualUser` refuses connections to known
+ * strays, and this process dies if a node that it has reached turns out to be one. The clients in
+ * `residents.ts` test contact with strays instead.
  */
 class LoyalProcess extends Process {
   readonly #site: VirtualCluster;
@@ -56,7 +59,7 @@ class LoyalProcess extends Process {
   }
 }
 
-/** A program on the virtual network. Its keys, values and bursts are small, so that a run stays fast. */
+/** A client program on the virtual network. It uses small keys, values and bursts, for speed. */
 export class VirtualUser extends User {
   readonly name: string;
   readonly program: Program;
@@ -94,7 +97,10 @@ export class VirtualUser extends User {
   }
 }
 
-/** Ends the run for an error of a program, unless a fault that has begun explains it. */
+/**
+ * Fails the run for a client's error, unless the error is expected or a fault that has begun
+ * explains it. A failed assertion is reported as a violation of `rule`.
+ */
 export function judgeError(
   { world, begun }: VirtualCluster,
   error: unknown,
@@ -112,9 +118,11 @@ export function judgeError(
   world.fail(isRefusal ? "access" : "exception", `${who}: ${code}: ${message}`);
 }
 
-/** The failures that only certain faults or procedures explain. */
+/**
+ * The error codes that are acceptable only after one of the listed faults or procedures has begun.
+ */
 const CAUSES: Readonly<Record<string, readonly string[]>> = {
-  // The API of etcd has one error for both.
+  // etcd's API reports a full disk with the same error as an exceeded quota.
   quota_exceeded: ["quota", "full-disk"],
   storage_full: ["full-disk"],
 };
