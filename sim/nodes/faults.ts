@@ -1,4 +1,6 @@
-// The faults of machines and network. Each begins in its turn, lasts a while and ends.
+// The faults that `storm.ts` injects into machines and the network. A fault begins only while no
+// check or procedure holds the cluster (`VirtualCluster.hold`). Most faults last for a random time,
+// and then undo themselves.
 
 import { USER_ADDRESSES } from "./clients/virtual_user.ts";
 import type { Happening } from "./plan.ts";
@@ -10,26 +12,29 @@ import { DRIFT_MAX } from "./world/hardware_clock.ts";
 import type { Cut } from "./world/network.ts";
 import { Socket } from "./world/socket.ts";
 
-/** A class of faults. */
+/** A kind of fault. */
 export interface Fault extends Happening {
-  /** Causes one fault at a machine, or with that machine in it, and resolves at its end. */
+  /** Injects one fault that involves the target machine. Resolves when its work is done. */
   cause(site: VirtualCluster, target: Target): Promise<void>;
 }
 
-/** The choices of one fault. */
+/** The random choices for one injection of a fault. */
 export interface Target {
   readonly machine: Machine;
   readonly durationMs: number;
   readonly dice: Dice;
 }
 
-/** The longest wait of a fault for the moment at which it strikes. */
+/** The longest time that a fault waits for the disk write or the response that triggers it. */
 const WRITE_WAIT_MS_MAX = 1_000;
 
-/** The part of the sizing rule that depends neither on the state nor on the settings. */
+/**
+ * The constant part of the disk space that a node may need, as in `diskBoundBytesOf` of the server.
+ * The rest depends on the size of the state and on the settings.
+ */
 const LOG_ROOM_BYTES_MIN = 72 * 2 ** 20;
 
-/** The operations that fail together. */
+/** The groups of disk operations. One `io-error` fault makes the operations of one group fail. */
 const FAILING: readonly (readonly OperationKind[])[] = [
   ["read"],
   ["write"],
@@ -40,7 +45,7 @@ const FAILING: readonly (readonly OperationKind[])[] = [
 
 const YEAR_MS = 365 * 86_400_000;
 
-/** All classes of faults. */
+/** All kinds of faults. */
 export const FAULTS: readonly Fault[] = [
   {
     name: "crash",
@@ -48,7 +53,8 @@ export const FAULTS: readonly Fault[] = [
     share: 0.7,
     async cause(site, { machine, durationMs, dice }) {
       if (dice.chance(0.5)) await nextWrite(site, { machine, dice });
-      // Another machine may have the address of one that is gone.
+      // The machine may have been retired during the wait. Cutting its power would then silence
+      // another machine that has taken over its address.
       if (!site.machines.has(machine)) return;
       if (dice.chance(0.5)) machine.kill();
       else machine.cutPower();
@@ -90,7 +96,8 @@ export const FAULTS: readonly Fault[] = [
     what: "while all other nodes run, one stays down until a check of progress needs it",
     share: 0.7,
     cause(site, { machine }) {
-      // No check or procedure begins until all founders have had a leader.
+      // A check that a majority serves restarts the node. Such checks begin only after all founders
+      // have seen a leader, so an earlier outage would last for the whole storm.
       if (site.isSetUp && [...site.members].every(({ run }) => run !== null)) machine.cutPower();
       return Promise.resolve();
     },
@@ -273,7 +280,7 @@ export const FAULTS: readonly Fault[] = [
   },
 ];
 
-/** Draws a fault of these classes, and causes it. The leader is hit more often than others. */
+/** Picks one of `faults` and a machine, and injects the fault. It favours the leader's machine. */
 export async function causeFault(
   site: VirtualCluster,
   { faults, dice }: { readonly faults: readonly Fault[]; readonly dice: Dice },
@@ -292,14 +299,17 @@ function oneOrAll({ machines }: VirtualCluster, { machine, dice }: Target): read
   return dice.chance(0.25) ? [...machines] : [machine];
 }
 
-/** Sometimes restarts a node, so that a fault also meets its stop and its start. */
+/** Sometimes restarts the node, so that its shutdown and startup run under the fault too. */
 async function maybeRestart(site: VirtualCluster, { machine, dice }: Target): Promise<void> {
   if (!dice.chance(0.3)) return;
   await machine.stop();
   await site.startAfter(machine, 0);
 }
 
-/** Waits until about the time at which a machine finishes a write, since little happens between writes. */
+/**
+ * Waits until about the time at which a machine finishes its next write. A fault between two writes
+ * would find little in progress.
+ */
 async function nextWrite(
   site: VirtualCluster,
   { machine, dice }: Omit<Target, "durationMs">,
@@ -310,7 +320,7 @@ async function nextWrite(
   await site.turn();
 }
 
-/** Waits until a machine changes its disk, or has been idle for a while. */
+/** Waits for the next disk operation of a machine other than a read, for at most a second. */
 async function nextOperation({ world }: VirtualCluster, { drive }: Machine): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   drive.onChange = resolve;

@@ -1,6 +1,7 @@
 /**
- * The simulator of whole nodes: `startNode` and the real clients on virtual time, sockets and disks, with
- * faults and an operator. tests/methods/whole-nodes.md describes it.
+ * The simulator of whole nodes. It runs the production code of nodes and clients on virtual time,
+ * sockets and disks, with faults and a simulated operator. `deno task sim` uses it with `--nodes`,
+ * `--machine` or `--liveness`. tests/methods/whole-nodes.md describes it.
  *
  * @module
  */

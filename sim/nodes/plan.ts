@@ -1,32 +1,39 @@
-// The choices of a seed before a run of whole nodes begins.
+// Draws the plan of a run from its seed: the size and settings of the cluster, the speed of its
+// hardware, and the faults that may happen. All three simulations of whole nodes (`run.ts`,
+// `program/run.ts` and `liveness/run.ts`) begin with such a plan.
+//
+// The storm is the phase of a run in which faults and the operator's procedures begin at random
+// times.
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import type { PlanLimits } from "@raftkv/sim";
 import { Dice } from "./world/dice.ts";
 
-/** The cluster, its settings, and what happens to it. */
+/** The cluster of one run, its settings, and what may happen to it. */
 export interface Plan {
-  /** The number of members at the first start. */
+  /** The number of members that found the cluster at its first start. */
   readonly founders: number;
   /** The number of members that join a single founder before the storm. */
   readonly joiners: number;
   /** Whether the nodes have `--heal on`. */
   readonly heals: boolean;
-  /** The value of `--cluster-version-max` until a rolling restart removes it; null for none. */
+  /**
+   * The value of `--cluster-version-max` until a rolling restart removes it. Null omits the flag.
+   */
   readonly versionMax: number | null;
   /** The value of `--snapshot-log-bytes-min`. */
   readonly snapshotLogBytes: number;
-  /** The size of a segment of the log. With small ones, a short run rotates and compacts its log. */
+  /** The size of a log segment. Small segments let a short run rotate and compact its log. */
   readonly segmentBytes: number;
   /** The value of `--history-revisions-max`; null for the default, which no run reaches. */
   readonly historyRevisions: number | null;
   /** Whether the nodes write scheduled backups. */
   readonly hasBackups: boolean;
-  /** The usual time of a packet. */
+  /** The mean one-way delay of a packet. */
   readonly latencyMs: number;
-  /** The usual time of a sync. */
+  /** The mean duration of a disk sync. */
   readonly syncMs: number;
-  /** The work between two readings of a node's clock. */
+  /** The simulated CPU time that a node spends between two readings of its clock. */
   readonly workMs: number;
   /** The mean time between two requests of the clients. */
   readonly requestMs: number;
@@ -34,23 +41,28 @@ export interface Plan {
   readonly faultMs: number;
   /** The mean time between the starts of two procedures. */
   readonly procedureMs: number;
-  /** The time in which faults and procedures begin. */
+  /** The length of the storm, during which new faults and procedures begin. */
   readonly stormMs: number;
-  /** The names of the faults, procedures and disasters that may happen. */
+  /** The names of all happenings that this run allows, including those that are not faults. */
   readonly faults: readonly string[];
 }
 
-/** Something that may happen in a run, by the name that `--without` takes. */
+/**
+ * An optional part of a run, such as a fault, an operator's procedure, a disaster or a workload.
+ */
 export interface Happening {
-  /** Its name. */
+  /** The name that `--only` and `--without` take. */
   readonly name: string;
-  /** Its description in the help. */
+  /** The description in the help text of the command. */
   readonly what: string;
-  /** The share of the runs in which it may happen. */
+  /** The fraction of the seeds whose plans allow it, from 0 to 1. */
   readonly share: number;
 }
 
-/** Draws the plan of a seed. Limits only take away from it. */
+/**
+ * Draws the plan of a seed. The limits remove happenings or shorten the storm, and change none of
+ * the other choices.
+ */
 export function drawPlan(
   seed: number,
   happenings: readonly Happening[],
@@ -61,14 +73,15 @@ export function drawPlan(
     .filter((version) => version >= STATE_VERSIONS.extended && version < STATE_VERSIONS.latest);
   const size = dice.pick([1, 3, 3, 3, 3, 3, 3, 4, 5, 5])!;
   const founders = new Dice(seed, "growth").chance(0.3) ? 1 : size;
-  // Each has its own generator, so that a further one changes no other choice of a seed.
+  // Each happening has its own generator, so adding one does not shift the other draws of a seed.
   const drawn = happenings.filter(({ name, share }) => new Dice(seed, name).chance(share)).map((
     { name },
   ) => name);
   return {
     founders,
     joiners: size - founders,
-    // A second store arises before a recovery only without healing.
+    // With healing on, empty members never found a second store before a recovery. Runs with
+    // `recover` therefore turn healing off more often.
     heals: dice.chance(drawn.includes("recover") ? 0.4 : 0.8),
     versionMax: dice.chance(0.2) ? dice.pick(versions)! : null,
     snapshotLogBytes: Math.round(dice.logUniform(2_000, 60_000)),
@@ -86,7 +99,7 @@ export function drawPlan(
   };
 }
 
-/** Returns a plan in one line. */
+/** Describes a plan in one line, for the report of a run. */
 export function describePlan(plan: Plan): string {
   return [
     `${plan.founders + plan.joiners} nodes`,

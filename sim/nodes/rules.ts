@@ -1,10 +1,14 @@
-// The promises that a run of whole nodes checks, and the situations that a batch must reach.
+// Two kinds of lists for the simulations of whole nodes:
+//
+// - The rules are the invariants that a run checks. A check names the broken one in `World.fail`.
+// - The marks are rare situations, which the code counts with `World.hit`. A large batch of seeds
+//   must reach each mark, or it has not tested what it is meant to test.
 
 import { HISTORY_RULES } from "@raftkv/sim/history";
 
 /**
- * The promises, with their numbers in tests/methods/invariants.md. Those of sim/invariants hold as
- * well.
+ * The invariants, with their numbers in tests/methods/invariants.md. A run checks those of
+ * sim/invariants as well.
  */
 export const RULES = {
   oneLeader: "I1 election safety",
@@ -62,7 +66,7 @@ export const RULES = {
 /** One of {@linkcode RULES}. */
 export type Rule = keyof typeof RULES;
 
-/** The situations that a large batch of seeds must reach. */
+/** The situations that a large batch of `deno task sim --nodes` must reach. */
 export const MARKS = [
   "a bare majority serves",
   "a majority serves although a voter's log lacks another",
@@ -138,7 +142,7 @@ export const MARKS = [
   "a mirror and a registration outlive their store",
 ] as const;
 
-/** The situations that a large batch of a program's own machine must reach. */
+/** The situations that a large batch with a custom state machine (`--machine`) must reach. */
 export const MACHINE_MARKS = [
   "a bare majority serves",
   "a rolling restart ends",
@@ -155,7 +159,7 @@ export const MACHINE_MARKS = [
   "a corrected program gets its lost state back",
 ] as const;
 
-/** The situations that a large batch under lasting slowness must reach. */
+/** The situations that a large batch under lasting slowness (`--liveness`) must reach. */
 export const LIVENESS_MARKS = [
   "a leader keeps its term through syncs of over a second",
   "a leader gives way to faster disks",

@@ -1,5 +1,13 @@
-// One run of whole nodes: a store lives through a storm of faults and procedures, calms down and is
-// judged. After a disaster a second store does the same. A breach of Raft's assumptions ends the run.
+// Runs one seed of `deno task sim --nodes`: real nodes of the key-value store, with real clients.
+//
+// 1. The cluster goes through a storm, in which faults and the operator's procedures begin at
+//    random times. The faults then end, and the clients' results are compared with the final state.
+// 2. A disaster may destroy the store. The operator restores or recovers it, and the new store goes
+//    through a second storm.
+// 3. Procedures that need a cluster without faults come last.
+//
+// A breach may take the place of steps 2 and 3. It is an operator's mistake that breaks Raft's
+// assumptions, such as starting a node on an old copy of its disk, so the run ends after it.
 
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import { checkAgreement, checkRestored, readWrittenOnce } from "./checks/agreement.ts";
@@ -36,7 +44,7 @@ const PROCEDURES = [
   DAMAGED_DISK,
 ];
 
-/** The procedures that need a calm store, in their order. */
+/** The procedures that run at the end, without faults, in this order. */
 const LAST_PROCEDURES = [
   FLIPPED_BIT,
   CLOCK_JUMP,
@@ -46,7 +54,7 @@ const LAST_PROCEDURES = [
   SMALLER_HOSTS,
 ];
 
-/** All that may happen in a run. */
+/** Everything that the plan of a run may allow. */
 export const HAPPENINGS: readonly Happening[] = [
   ...FAULTS,
   ...PROCEDURES,
@@ -64,7 +72,7 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
   return drawPlan(seed, HAPPENINGS, limits);
 }
 
-/** Runs one seed. It does not throw for a broken promise, but reports it. */
+/** Runs one seed. A violated invariant is returned in the report, and is not thrown. */
 export async function runSeed(seed: number, options: RunOptions = {}): Promise<SeedReport> {
   const plan = planOf(seed, options);
   const world = new World(seed);
@@ -118,14 +126,17 @@ class Run {
     }
   }
 
-  /** Lets a disaster end the store with these entries, and the next store live. */
+  /**
+   * Runs a disaster, checks the store that replaces the lost one, and runs a second storm on it.
+   * `before` holds the write-once keys of the lost store.
+   */
   async #outlive(disaster: Disaster, before: readonly Entry[]): Promise<void> {
     this.#residents.isBusy = true;
     const revision = await this.#storm.finishUnderFaults(disaster.name, disaster.run);
     await this.#storm.finish("inspection", async (job) => {
       const after = await readWrittenOnce(job);
       checkRestored(this.#world, { before, after, revision });
-      // The backup may be from a time at which the store was full.
+      // The backup may still hold the ballast, the keys with which `quota` filled the store.
       if (this.#site.begun.has("quota")) await deleteBallast(job);
     });
     await this.#residents.checkFollowing();
@@ -134,7 +145,10 @@ class Run {
     await this.#live("second", this.#site.plan.stormMs / 2);
   }
 
-  /** Lets the present store go through a storm, judges it, and returns the keys that were written once. */
+  /**
+   * Runs a storm on the current store, and checks the results. Returns the keys that the workloads
+   * write only once, for the comparison after a disaster.
+   */
   async #live(name: string, stormMs: number): Promise<readonly Entry[]> {
     const site = this.#site;
     const storm = this.#storm;

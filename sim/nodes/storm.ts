@@ -1,5 +1,16 @@
-// The storm of a run: requests, faults, procedures and checks of progress at random times, and the calm
-// after them in which everything must end.
+// Drives the two main phases of a run, for the three `run.ts` files.
+//
+// In the storm, client requests, faults, the operator's procedures and checks that a majority
+// serves begin at random times and overlap. In the calm that follows, the faults end. Every request
+// (I39) and every procedure (I59) must then end within a minute.
+//
+// A violation:
+// 1. A client sends a request during a partition.
+// 2. The partition ends, and the node has lost track of the request.
+// 3. The client still waits a minute later, which breaks I39.
+//
+// Exceptions:
+// - The load decides which requests must end. `clients/load.ts` lists those that need not.
 
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import { checkMajority } from "./checks/majority.ts";
@@ -11,7 +22,7 @@ import type { VirtualCluster } from "./site/virtual_cluster.ts";
 import type { Dice } from "./world/dice.ts";
 import type { World } from "./world/world.ts";
 
-/** The mean time between two checks of progress in a storm. */
+/** The mean time between two checks that a majority serves (`checks/majority.ts`). */
 const CHECK_MS = 8_000;
 
 /** The time after the last fault in which all procedures and requests must end. */
@@ -21,17 +32,17 @@ const JOBS_MAX = 4;
 
 /** Options of a run. */
 export interface RunOptions extends PlanLimits {
-  /** Takes every event as a line. */
+  /** Receives each line of the trace. */
   readonly onLine?: (line: string) => void;
 }
 
-/** The clients of a storm. */
+/** The clients that send requests during a storm. */
 export interface Load {
-  /** The requests that have not ended. */
+  /** The requests that are still in progress and must end. */
   readonly open: ReadonlySet<{ readonly what: string }>;
   /** Sends one request. */
   act(): Promise<void>;
-  /** Ends the requests that would go on for ever. */
+  /** Ends the requests that never end by themselves, such as watches. */
   endWatches(): void;
 }
 
@@ -57,7 +68,7 @@ export function reportOf(
   };
 }
 
-/** The storms of one site, and their operator. */
+/** Runs storms on one cluster, and owns the simulated operator of that cluster. */
 export class Storm {
   readonly operator: Operator;
   readonly #site: VirtualCluster;
@@ -134,7 +145,8 @@ export class Storm {
     world.note("the storm is over");
     load.endWatches();
     const isCalm = () => {
-      // A fault that was drawn in the storm may strike a little later.
+      // A fault that began in the storm may take effect a little later, so each poll ends the
+      // faults again.
       if (!site.isHeld) site.calm();
       return jobs.size === 0 && load.open.size === 0 && site.isSetUp;
     };
@@ -144,7 +156,10 @@ export class Storm {
     else world.fail("deadline", `Without an end: ${request.what}`);
   }
 
-  /** Carries out steps that must end in time, once no fault is left. That is so after `afterMs`. */
+  /**
+   * Runs `steps` as a job of the operator. The run fails unless the job ends within `afterMs` plus
+   * a minute. `afterMs` allows for a time of faults, or for the job's own pauses.
+   */
   async finish<T>(name: string, steps: (job: Job) => Promise<T>, { afterMs = 0 } = {}): Promise<T> {
     let hasEnded = false;
     this.#world.queue.after(afterMs + CALM_MS_MAX, () => hasEnded || this.#failForJobs());
@@ -153,7 +168,10 @@ export class Storm {
     return result;
   }
 
-  /** Carries out steps whose first seconds have faults. No fault is left afterwards. */
+  /**
+   * Runs `steps` like `finish`, and injects faults at first, for a third of the plan's `stormMs`.
+   * All faults have ended when it resolves.
+   */
   async finishUnderFaults<T>(name: string, steps: (job: Job) => Promise<T>): Promise<T> {
     const site = this.#site;
     const { world, plan } = site;
@@ -184,7 +202,7 @@ export class Storm {
     this.#world.fail("procedure", lines.join("\n"));
   }
 
-  /** Returns those of the happenings that the plan allows. */
+  /** Returns the given happenings that the plan of this run allows. */
   planned<T extends Happening>(happenings: readonly T[]): readonly T[] {
     return happenings.filter(({ name }) => this.#site.plan.faults.includes(name));
   }

@@ -1,8 +1,9 @@
-// I90: One program's flood of writes costs no other program its lease, and does not cost the leader
-// its term. The flood offers slow nodes about twice the writes that they can serve.
+// I90: When one program floods the cluster with writes, other programs keep their leases, and the
+// term does not change. `run.ts` checks this at the end of some runs. It slows the processors down,
+// and sends about twice the writes that the nodes can serve.
 //
-// I20, I21: The outcomes of the flood are true. The version of its key counts the writes that took
-// effect.
+// I20, I21: Acknowledged writes of the flood take effect, and those reported as not applied do not.
+// All go to one key, so the version of that key counts the writes that took effect.
 //
 // A violation:
 // 1. Six programs hold leases, and another floods the nodes with writes.
@@ -22,8 +23,8 @@ import { Process } from "../world/process.ts";
 import { REQUEST_MS, WRITTEN } from "./requests.ts";
 
 /**
- * The virtual time that passes between two readings of a node's clock. A request then takes about 2
- * ms, some 25 times as long as usual.
+ * The simulated CPU time between two readings of a node's clock during the flood. A request then
+ * takes about 2 ms, some 25 times as long as usual.
  */
 const WORK_MS = 0.25;
 /** About twice what three nodes can serve. */

@@ -1,13 +1,14 @@
 // I20, I21, I22: Under lasting slowness, the real clients report true outcomes. An acknowledged
 // write took effect, a refused one did not, and none took effect twice. Each write increments a key
-// of its own, so the store shows its fate at the end.
+// of its own, so the final value shows how often the write took effect.
 //
 // Two kinds of programs write:
 //
-// - A patient program knows only the core (`slowness.ts`), and gives a write little more time than
-//   a single request gets. Its writes succeed only if the client keeps waiting for a slow first
-//   attempt. `run.ts` requires that they do (I87).
-// - A hasty program knows all machines, waits for DNS before each connection, and has a random
+// - A patient program knows only the core, the majority whose slowness stays within the promised
+//   limits (`slowness.ts`). Its timeout is only a second longer than a node's default timeout. Its
+//   writes succeed only if the client keeps waiting for a slow first attempt. `run.ts` requires
+//   that they do (I87).
+// - A hasty program knows all members, waits for DNS before each connection, and has a random
 //   timeout.
 //
 // A violation:
@@ -29,7 +30,7 @@ import { type Outcomes, REQUEST_MS } from "./requests.ts";
 
 const INTERFACES = ["HTTP", "WebSocket", "Deno KV"] as const;
 
-/** A patient write may also have to open a connection. */
+/** The timeout of a patient write. The extra second allows for opening a connection. */
 const PATIENT_MS = REQUEST_MS + 1_000;
 
 /** The mean time between two writes of all programs. */
@@ -37,7 +38,7 @@ const PAUSE_MS = 500;
 
 const HASTY_ADDRESS = "10.3.0.1";
 
-/** Counters in the store, through one interface. */
+/** Increments and reads counters in the store, through one protocol. */
 interface Counters {
   add(key: string): Promise<unknown>;
   read(key: string): Promise<number>;
@@ -48,7 +49,7 @@ interface Writer {
   readonly isPatient: boolean;
   readonly process: Process;
   readonly counters: Counters;
-  /** The same counters, through a client that has enough time. */
+  /** The same counters through a client with a long timeout, for the final check. */
   readonly audited: Counters;
 }
 
@@ -69,7 +70,10 @@ export class Programs {
     this.#operator = operator;
   }
 
-  /** Starts the programs. The patient ones open their sessions, which takes a write of its own. */
+  /**
+   * Starts the programs. Each patient one writes once to open its session, which costs an extra
+   * write that must not count against a later timeout.
+   */
   async start(core: readonly Machine[]): Promise<void> {
     const { world, network, members } = this.#operator.site;
     const dice = world.diceFor("programs");
@@ -110,7 +114,7 @@ export class Programs {
     for (const { process } of this.#writers) process.kill({ isPowerCut: false });
   }
 
-  /** Compares each outcome with the store. */
+  /** Checks the reported outcome of each write against the value of its counter. */
   async judge({ site: { world } }: Job): Promise<void> {
     await Promise.all(this.#writes.map(async ({ writer: { what, audited }, key, outcome }) => {
       const times = await audited.read(key);

@@ -1,5 +1,6 @@
-// Sends the requests that must succeed under lasting slowness (I87 in `run.ts`). Each client keeps
-// to one node of the core, and never retries.
+// Sends the requests that must succeed under lasting slowness (I87 in `run.ts`). They go to the
+// core, the majority whose slowness stays within the promised limits. Each client uses one node,
+// and never retries, so a single failed response shows up.
 
 import { EtcdClient } from "../clients/etcd_client.ts";
 import { Failure } from "../clients/store_client.ts";
@@ -9,15 +10,15 @@ import type { Machine } from "../site/machine.ts";
 /** The prefix of the keys that these clients write. */
 export const WRITTEN = "liveness/";
 
-/** The default timeout of a node. */
+/** The timeout that a node gives a request by default. */
 export const REQUEST_MS = 5_000;
 
 /** The mean time between two requests. */
 const PAUSE_MS = 150;
 
 /**
- * The value of a write. The writes must exceed the few kilobytes that a leader sends to a follower
- * without an acknowledgement.
+ * The value of a write over HTTP. It is large so that the writes together exceed the few kilobytes
+ * that a leader sends to a follower without waiting for an acknowledgement.
  */
 const TEXT = "w".repeat(1_000);
 

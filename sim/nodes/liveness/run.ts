@@ -1,27 +1,32 @@
-// One run under lasting slowness. The storms of ../run.ts check progress only after their faults
-// have ended, so they would pass a cluster that takes a slow member for dead. Here the slowness
-// stays. The core is a majority whose disks and links keep within the promised limits.
+// Runs one seed of `deno task sim --liveness`, in which disks and links stay slow. `../run.ts`
+// checks progress only after it has ended its faults, so it would pass a cluster that mistakes a
+// slow member for a dead one.
+//
+// The core is a majority whose disks and links stay within the limits of docs/guarantees.md. The
+// other members may be far slower, hang or die.
 //
 // I87: While the leader stays the same, every request at a node of the core succeeds. So does every
-// write of a real client that has as much time. Watches advance, and a lock passes on.
+// write of a real client with a slightly longer timeout. Watches advance, and a lock passes from
+// holder to holder.
 //
-// I88: Slowness causes no lasting elections. A leader in a core of equally slow disks keeps its
-// term.
+// I88: Slowness does not cause endless elections. A leader in a core of equally slow disks keeps
+// its term.
 //
-// I89: A node whose disk hangs is live but not ready, and `health` names it. `health` calls no node
-// of the core stalled.
+// I89: A node whose disk hangs is live but not ready, and `raftkv health` names it. That command
+// does not report a node of the core as stalled.
 //
 // A violation:
 // 1. Every sync in the core takes a second.
-// 2. The leader takes its disk for hung, and steps down.
+// 2. The leader concludes that its disk hangs, and steps down.
 // 3. Each successor does the same, so the terms keep growing. That breaks I88.
 //
 // Exceptions:
 // - A round of requests in which the leader or the term changes may have failures. Another round
 //   follows.
-// - Unless the leader is in a core of equal disks, the term may rise once for each member. Each may
-//   give way to a faster one.
-// - A leader behind a bad link is promised nothing, so the run kills it.
+// - Unless the leader is in a core of equal disks, the term may rise once for each member. Each
+//   leader may step down in favour of a member with a faster disk.
+// - Nothing is promised while the leader's link is slower than the limits, so the run kills such a
+//   leader.
 //
 // The usual workloads check safety meanwhile, at all nodes.
 
@@ -44,7 +49,7 @@ import { sendRequests } from "./requests.ts";
 import { HAPPENINGS, Slowness } from "./slowness.ts";
 import { Waiters } from "./waiters.ts";
 
-/** The time that a lookup waits for a dead name server. */
+/** The time that a DNS lookup waits for a dead name server. */
 const LOOKUP_MS = 5_000;
 
 /** The length of a round of requests. */
@@ -60,22 +65,23 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
     ...plan,
     founders: plan.founders + plan.joiners,
     joiners: 0,
-    // The first versions lack etcd's API and the reports of hosts.
+    // Early cluster versions lack etcd's API, and the reports in which nodes describe their hosts.
     versionMax: null,
     heals: plan.heals || plan.faults.includes("lost-disk"),
-    // The schedule reports a disk that hangs, which would count as an error.
+    // Scheduled backups report a hung disk as a failure, which the run would count as a violation.
     hasBackups: plan.hasBackups && !plan.faults.some((name) => /^(?:hung|bad)-disk$/.test(name)),
     ...plan.faults.includes("slow-disks") && {
       // A write that begins a segment waits for four syncs, so small segments would multiply the
       // delay.
       segmentBytes: LIMITS.segmentBytesMax,
-      // The leader must keep the writes of a few syncs, or a follower that keeps up would need snapshots.
+      // The leader's log must hold the writes of a few syncs. Otherwise even a follower that keeps
+      // up would need snapshots.
       snapshotLogBytes: Math.max(plan.snapshotLogBytes, 30_000),
     },
   };
 }
 
-/** Runs one seed. It does not throw for a broken promise, but reports it. */
+/** Runs one seed. A violated invariant is returned in the report, and is not thrown. */
 export async function runSeed(seed: number, options: RunOptions = {}): Promise<SeedReport> {
   const plan = planOf(seed, options);
   const world = new World(seed);
@@ -130,7 +136,7 @@ async function untilLinked(job: Job): Promise<void> {
   }
 }
 
-/** Slows the site down, and checks the promises. Returns the number of requests that have succeeded. */
+/** Slows the cluster down, and checks I87 to I89. Returns the number of successful requests. */
 async function liveSlowly(
   operator: Operator,
   { load, programs }: { readonly load: VirtualLoad; readonly programs: Programs },
@@ -157,7 +163,10 @@ async function liveSlowly(
   return succeeded;
 }
 
-/** Begins the slowness, and sends rounds of requests until one has had a single leader. */
+/**
+ * Begins the slowness, and sends rounds of requests until a round passes without a change of leader
+ * or term. Returns the number of successful requests in that round.
+ */
 async function checkRequests(
   operator: Operator,
   { slowness, programs }: { readonly slowness: Slowness; readonly programs: Programs },
@@ -166,7 +175,7 @@ async function checkRequests(
   const { core } = slowness;
   const first = { leader: site.leader!, term: store.term };
   const mustStay = core.includes(first.leader) && plan.faults.includes("equal-disks");
-  // Each member may give way to a faster one.
+  // Each member may lead once, and then step down in favour of one with a faster disk.
   const newTermsMax = mustStay ? 0 : members.size;
   slowness.begin();
   for (;;) {

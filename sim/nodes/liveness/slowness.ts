@@ -1,11 +1,12 @@
-// Draws the slowness of each disk and link. The core is a majority of the machines, and stays
-// within the limits of docs/guarantees.md. The others may be far slower, hang or die.
+// Chooses how slow each disk and link is in a run of `run.ts`, and applies that slowness. The core
+// is a majority of the machines, or all of them, and stays within the limits of docs/guarantees.md.
+// The other machines may be far slower, hang or die.
 
 import type { Happening } from "../plan.ts";
 import type { Machine } from "../site/machine.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 
-/** All that may happen in a run. */
+/** Everything that the plan of a run may allow. */
 export const HAPPENINGS: readonly Happening[] = [
   { name: "slow-disks", what: "syncs in the core take up to 1.5 s", share: 0.75 },
   { name: "equal-disks", what: "all disks of the core are equally slow", share: 0.5 },
@@ -32,16 +33,21 @@ const FATES = ["hung-disk", "bad-disk", "bad-link", "dead-node"] as const;
 /** The fault of a machine outside the core. */
 export type Fate = typeof FATES[number];
 
-/** The longest usual time of a sync in the core. A single one takes up to half as long again. */
+/**
+ * The highest mean duration of a sync in the core. A single sync takes up to 1.5 times the mean.
+ */
 const SYNC_MS_MAX = 1_000;
 
 /**
- * That time in a run without `slow-disks`. Such a run has small segments, which take several syncs
- * each.
+ * The highest mean duration of a sync in a run without `slow-disks`. Such a run has small log
+ * segments, and starting a segment takes several syncs.
  */
 const QUICK_SYNC_MS_MAX = 60;
 
-/** The longest delay of a link in the core. A round trip passes the links of both its ends twice. */
+/**
+ * The longest one-way delay of a link in the core. A round trip has four such delays, since it
+ * crosses the links of both machines twice.
+ */
 const DELAY_MS_MAX = 70;
 
 /** The slowness of one run. */
@@ -50,7 +56,10 @@ export class Slowness {
   readonly #fates = new Map<Machine, Fate>();
   readonly #site: VirtualCluster;
 
-  /** Chooses the core. The leader is left out more often than the others. */
+  /**
+   * Chooses the core, and a fault for each other machine. The leader is left out of the core more
+   * often than the others.
+   */
   constructor(site: VirtualCluster) {
     this.#site = site;
     const dice = site.world.diceFor("core");
@@ -94,7 +103,10 @@ export class Slowness {
     }
   }
 
-  /** Ends all faults, and waits for the syncs that bad disks have begun. */
+  /**
+   * Ends all faults, and waits for the slow syncs that are still in progress on `bad-disk`
+   * machines.
+   */
   async end(): Promise<void> {
     const syncsMs = this.machinesWith("bad-disk").map(({ drive }) => drive.syncMs);
     this.#site.calm();

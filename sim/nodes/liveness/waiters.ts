@@ -1,6 +1,9 @@
-// I87: Watches advance and a lock passes on, while the slowness lasts. The programs begin to watch,
-// and to wait for the lock, before the slowness. Each begins at a node of its own, which is in the
-// core or gets a hung disk. It may move to the nodes of the other programs.
+// I87: While disks and links stay slow, watches deliver new writes, and a lock passes from holder
+// to holder.
+//
+// `run.ts` starts these programs before the slowness. Each opens a watch and queues for one lock,
+// at a different node: its home. A home either gets a hung disk or is in the core, the majority
+// whose slowness stays within the promised limits. A program may later move to the home of another.
 //
 // A violation:
 // 1. A program watches through a node whose disk then hangs.
@@ -14,7 +17,7 @@ import type { Machine } from "../site/machine.ts";
 import { Process } from "../world/process.ts";
 import { WRITTEN } from "./requests.ts";
 
-/** Long enough for a renewal to outlast an election on slow disks. */
+/** The `ttl` is long enough for a renewal to wait out an election on slow disks. */
 const LOCK = { ttl: 120 };
 const REQUEST_MS = 60_000;
 
@@ -25,7 +28,7 @@ interface Waiter {
   readonly home: Machine;
   readonly process: Process;
   readonly kv: Client;
-  /** The last revision that its watch has delivered. */
+  /** The last revision that the program's watch has delivered. */
   revision: number;
   hasHeldLock: boolean;
 }
@@ -42,7 +45,10 @@ export class Waiters {
     this.#waiters = homes.map((home) => this.#connect(home));
   }
 
-  /** Lets the programs watch and queue up. The first keeps the lock until `check`. */
+  /**
+   * Makes each program open its watch and queue for the lock. The first holder keeps it until
+   * `check`.
+   */
   async start(): Promise<void> {
     const { world } = this.#operator.site;
     for (const waiter of this.#waiters) {

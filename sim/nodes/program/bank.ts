@@ -1,6 +1,15 @@
-// The state machine of the simulated program, in three releases. Version 2 charges a fee and changes the
-// state to one that JSON cannot hold. Version 3 doubles the fee, and changes the state in place. Until it is
-// corrected, every release loses its state over a refund, and then begins with empty books.
+// The custom state machine that `deno task sim --machine` replicates: a bank that records payments.
+// `bank_program.ts` runs it on each node.
+//
+// A release is a build of the program, and a version is the behaviour that the cluster has agreed
+// to use. Release N supports versions 1 to N:
+//
+// - Version 1 charges no fee, and its state is plain JSON.
+// - Version 2 charges a fee, and its state has types that JSON cannot hold.
+// - Version 3 doubles the fee, and mutates the state in place.
+//
+// Every release has a deliberate bug until it is corrected: after a refund, `apply` returns no
+// state. The next payment then starts from an empty state.
 
 import {
   type Applied,
@@ -12,7 +21,7 @@ import {
 /** The newest release. Each declares the versions up to its number. */
 export const RELEASE_MAX = 3;
 
-/** A payment that no other command repeats. */
+/** The command of the state machine. Each payment has a unique id. */
 export interface Payment {
   readonly id: string;
   /** Negative for a refund. */
@@ -22,7 +31,7 @@ export interface Payment {
 /** The effect of a payment. */
 export interface Receipt {
   readonly version: number;
-  /** The amount and the fee. */
+  /** The amount plus the fee. */
   readonly charged: number;
   /** The number of times that the payment was applied. */
   readonly times: number;
@@ -35,7 +44,7 @@ export interface Books {
   readonly changed?: Date;
 }
 
-/** The definition of a release. A query returns the state. */
+/** The state machine of one release. A query returns the whole state. */
 export type Bank = DefinedStateMachine<Books, Payment, Receipt, void, Books>;
 
 /** Returns the fee of a version. */
@@ -50,15 +59,15 @@ export function receiptsOf({ receipts }: Books): ReadonlyMap<string, Receipt> {
 
 /** Options of {@linkcode bankOf}. */
 export interface BankOptions {
-  /** Whether `apply` returns the state after a refund too. */
+  /** Whether the deliberate bug is fixed, so that `apply` returns the state after a refund too. */
   readonly isCorrected: boolean;
-  /** Gets the context of each command. */
+  /** Called with the context of each applied command. */
   readonly onApply: (context: ApplyContext) => void;
-  /** Is called when `apply` loses the state. */
+  /** Called when `apply` returns no state. */
   readonly onLoss: () => void;
 }
 
-/** Returns a release. */
+/** Returns the state machine of a release. */
 export function bankOf(release: number, { isCorrected, onApply, onLoss }: BankOptions): Bank {
   const initial = (): Books => ({ receipts: {}, total: 0 });
   return defineStateMachine({

@@ -1,8 +1,11 @@
-// The program that embeds a node of the bank on every machine, and the checks of its versions.
+// The application that every simulated host runs in `deno task sim --machine`. It embeds a node
+// that replicates the state machine of `bank.ts`. A release is a build of this program, and release
+// N supports versions 1 to N of the state machine. This file also checks three rules.
 //
-// I66: A version of the program's machine begins only once all members have it, and never falls.
+// I66: The cluster uses a version of the state machine only once every member has run a release
+// that supports it. The version never decreases.
 //
-// I67: After a clean stop, the machine applies no command again.
+// I67: After a clean stop, the restarted state machine does not apply a command again.
 //
 // I83: The time of each command is a date that some node's clock has shown.
 //
@@ -38,26 +41,26 @@ export interface BankProcess {
   readonly node: MachineNode<MachineResult<Receipt>>;
 }
 
-/** The program on all machines of a site. */
+/** Starts the program on the hosts of a cluster, and makes calls inside its processes. */
 export class BankProgram implements Application {
   readonly token = SECRET;
-  /** The release that a new machine gets. */
+  /** The release that is installed on a new host. */
   release: number;
-  /** The releases that are installed on the machines. The next start runs that. */
+  /** The release that is installed on each host, and that its next start runs. */
   readonly installed = new Map<Machine, number>();
   /** The highest version under which any node has applied a command. */
   version = 1;
-  /** Whether the next start on each machine runs a program that keeps its state after a refund. */
+  /** Whether processes that start from now on have the fix for the refund bug of `bank.ts`. */
   isCorrected = false;
-  /** Returns the members whose release a new version needs. */
+  /** Returns the members that must all support a version before the cluster uses it. */
   members: () => Iterable<Machine> = () => [];
   readonly #world: World;
   readonly #processes = new WeakMap<NodeRun, BankProcess>();
-  /** The newest release that has run on each machine. */
+  /** The newest release that has run on each host. */
   readonly #newest = new Map<Machine, number>();
   /** The revision at the last clean stop on each data directory. */
   readonly #stoppedAt = new WeakMap<PastState, number>();
-  /** The dates that the systems of the nodes have shown in their turns. */
+  /** Every system date that any node has passed to its replica. */
   readonly #dates = new Set<number | undefined>();
   #probes = 0;
 
@@ -126,12 +129,12 @@ export class BankProgram implements Application {
     return await this.read(client);
   }
 
-  /** Returns the process that serves on a machine, if one does. */
+  /** Returns the process on a host, or undefined if it is down or still starting. */
   processOf({ run }: Machine): BankProcess | undefined {
     return run === null ? undefined : this.#processes.get(run);
   }
 
-  /** Has the program on a machine propose a payment. */
+  /** Proposes a payment from the process on a host, and returns its receipt. */
   pay(machine: Machine, payment: Payment, timeoutMs: number): Promise<Receipt> {
     return this.#call(machine, async ({ bank, node }) => {
       const outcome = await node.propose(bank.encode(payment), { timeoutMs });
@@ -140,7 +143,10 @@ export class BankProgram implements Application {
     });
   }
 
-  /** Has the program on a machine read linearizably. `look` must copy what it keeps. */
+  /**
+   * Reads linearizably in the process on a host. `look` gets the live state, and must copy what it
+   * keeps.
+   */
   query<T>(machine: Machine, look: (books: Books) => T, timeoutMs: number): Promise<T> {
     return this.#call(machine, async ({ machine, node }) => {
       await node.readable({ timeoutMs });
@@ -148,7 +154,10 @@ export class BankProgram implements Application {
     });
   }
 
-  /** Runs a call in the process of a machine. It rejects with a `Failure`, also if the process ends. */
+  /**
+   * Runs a call in the process on a host. Rejects with a `Failure` if the node reports an error, or
+   * if the process is down or ends during the call.
+   */
   async #call<T>(machine: Machine, call: (process: BankProcess) => Promise<T>): Promise<T> {
     const process = this.processOf(machine);
     if (process === undefined) {

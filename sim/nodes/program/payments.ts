@@ -1,4 +1,24 @@
-// The payments and queries of the program, and the judgement of their results.
+// The load of `deno task sim --machine`. It makes payments and queries in the bank program on
+// random members, and checks the results:
+//
+// - I20, I21, I22: The final state contains each acknowledged payment with its receipt, none that
+//   was reported as not applied, and none twice.
+// - I24: A query sees the last payment that was acknowledged before the query began.
+// - I58: A payment that has time left does not fail with `leadership_lost`.
+// - I66: A payment is charged the fee of its version. That version is at least the one that its
+//   node used when the payment began.
+//
+// A violation:
+// 1. A follower forwards a payment, and the leader commits it and crashes.
+// 2. The follower forwards the payment to the new leader, which commits it again.
+// 3. The receipt counts two applications, which breaks I22.
+//
+// Exceptions:
+// - A payment with an unknown outcome may or may not be in the state.
+// - I58 is not checked if the node does not stay up, installs a snapshot meanwhile, or is at a
+//   cluster version without proposal ids. It may then be unable to learn the outcome.
+// - A call may fail because the cluster is unavailable, or for lack of space once the fault
+//   `full-disk` has begun. Any other failure breaks I61.
 
 import { isDeepStrictEqual } from "node:util";
 import type { Outcome } from "@raftkv/client";
@@ -17,21 +37,24 @@ import type { BankProgram } from "./bank_program.ts";
 
 const CALL_MS = 3_000;
 
-/** A call that ends less than this before its deadline counts as timed out. */
+/** A call that fails within this time before its deadline counts as timed out. */
 const EARLY_MS = 250;
 
-/** A payment, and what its program has learnt of it. */
+/** The amount of a payment, and its receipt or the outcome of its failure. */
 interface Attempt {
   readonly amount: number;
   end: Receipt | Outcome;
 }
 
-/** The calls of the programs on all members. */
+/** Makes payments and queries on all members, and records their results. */
 export class Payments implements Load {
   readonly open = new Set<{ readonly what: string }>();
   /** The number of calls that have succeeded. */
   answered = 0;
-  /** Whether some payments are refunds. Then there are no queries, which would see the lost state. */
+  /**
+   * Whether some payments are refunds, which make an uncorrected program lose its state. Queries
+   * stop while this is set, because they would see that loss.
+   */
   hasRefunds = false;
   readonly #site: VirtualCluster;
   readonly #program: BankProgram;
@@ -79,7 +102,10 @@ export class Payments implements Load {
     }
   }
 
-  /** Whether all members have got a release under whose version no command was applied yet. */
+  /**
+   * Whether the version is about to rise: no cluster version limit is planned, and every member has
+   * a release installed that is newer than the highest version used so far.
+   */
   #isVersionDue(): boolean {
     const { installed, version } = this.#program;
     const { members, plan } = this.#site;
@@ -87,7 +113,10 @@ export class Payments implements Load {
       [...members].every((each) => (installed.get(each) ?? 0) > version);
   }
 
-  /** Pays at each member whenever the leader has an entry to commit, which may be the one that raises the version. */
+  /**
+   * Tries to get payments in flight while the version rises. It pays at every member whenever the
+   * leader has an unapplied entry, since that entry may be the one that raises the version.
+   */
   async #raceVersion(): Promise<void> {
     const { world, plan } = this.#site;
     const request = { what: "the payments before a new version" };
@@ -164,7 +193,7 @@ export class Payments implements Load {
   }
 }
 
-/** Whether a node has received a snapshot that the site has not counted yet. */
+/** Whether a node has just installed a snapshot that `NodeRun.installs` does not count yet. */
 function hasJustInstalled({ node, status }: NodeRun): boolean {
   return node !== null && status !== null &&
     node.service.status().snapshotIndex > status.appliedIndex;

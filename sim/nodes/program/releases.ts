@@ -1,5 +1,6 @@
-// The procedures that change the release of the program: "Upgrade a state machine" in
-// docs/guides/state-machines.md.
+// The operator's procedures that install another release of the bank program during a storm of
+// faults. `run.ts` adds them to the usual procedures. They follow "Upgrade a state machine" in
+// docs/guides/state-machines.md. Release N supports versions 1 to N of the state machine.
 
 import { shutDown } from "../operator/repair.ts";
 import type { Job, Procedure } from "../operator/operator.ts";
@@ -7,12 +8,14 @@ import type { Machine } from "../site/machine.ts";
 import { RELEASE_MAX } from "./bank.ts";
 import type { BankProgram } from "./bank_program.ts";
 
-/** A procedure that needs the program. */
+/** A procedure that also takes the program whose release it changes. */
 export interface ReleaseProcedure extends Omit<Procedure, "run"> {
   run(job: Job, program: BankProgram): Promise<void>;
 }
 
-/** The procedures. */
+/**
+ * A rolling upgrade, and the start of a release that is too old. Only one of them runs at a time.
+ */
 export const RELEASE_PROCEDURES: readonly ReleaseProcedure[] = [
   {
     name: "upgrade",
@@ -20,7 +23,8 @@ export const RELEASE_PROCEDURES: readonly ReleaseProcedure[] = [
     share: 0.9,
     async run(job, program) {
       const { machines, members } = job.site;
-      // A machine that joins with the old release would stop once the others have the new one.
+      // The upgrade does not begin while a host is outside the members. If that host joined with
+      // the old release, its node would stop once the others use the new version.
       if (program.release === RELEASE_MAX || !isAlone(job) || machines.size > members.size) return;
       await upgrade(job, program);
     },
@@ -69,7 +73,11 @@ async function upgrade(job: Job, program: BankProgram): Promise<void> {
   }
 }
 
-/** The node must stop: at its start if its disk has the version, else when the leader sends that. */
+/**
+ * Restarts a node with a release that lacks the cluster's version, and waits for it to exit. It
+ * must exit at startup if its disk already records that version, and otherwise once the leader
+ * sends it.
+ */
 async function startOldRelease(
   job: Job,
   { machine, program }: { readonly machine: Machine; readonly program: BankProgram },
@@ -81,7 +89,7 @@ async function startOldRelease(
   await job.until(`the exit of ${machine.name}`, () => {
     if (machine.hasFailed) return true;
     if (!site.isHeld) machine.start();
-    // No check of progress may count on it.
+    // A check that a majority serves must not choose this node, which is about to exit.
     machine.isEnabled = false;
     return false;
   });

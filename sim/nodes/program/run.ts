@@ -1,6 +1,12 @@
-// One run of a program with its own state machine: its nodes live through the faults and procedures of the
-// store's, and through upgrades. The program may lose its state and be corrected. A second cluster may
-// continue from a backup.
+// Runs one seed of `deno task sim --machine`, which tests a program with its own state machine
+// (`bank.ts`) in place of the key-value store.
+//
+// 1. The cluster goes through a storm: the faults and operator's procedures of the key-value store,
+//    and upgrades of the program, begin at random times.
+// 2. In some runs, a bug then makes the program lose its state. The operator installs a corrected
+//    program, which must get the state back.
+// 3. All members must have the same state, and it must match the results of the payments.
+// 4. In some runs, the operator restores a backup on all members, and a second storm follows.
 
 import { isDeepStrictEqual } from "node:util";
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
@@ -21,7 +27,7 @@ import { BankProgram } from "./bank_program.ts";
 import { Payments } from "./payments.ts";
 import { RELEASE_PROCEDURES } from "./releases.ts";
 
-/** A program's state has no quota. */
+/** The procedures of the key-value store, except `quota`: a custom state machine has no quota. */
 const SHARED_PROCEDURES = [...MEMBER_PROCEDURES, ...MAINTENANCE_PROCEDURES, DAMAGED_DISK]
   .filter(({ name }) => name !== "quota");
 
@@ -37,7 +43,7 @@ const LOST_STATE: Happening = {
   share: 0.25,
 };
 
-/** All that may happen in a run. */
+/** Everything that the plan of a run may allow. */
 export const HAPPENINGS: readonly Happening[] = [
   ...FAULTS,
   ...SHARED_PROCEDURES,
@@ -51,7 +57,7 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
   return drawPlan(seed, HAPPENINGS, limits);
 }
 
-/** Runs one seed. It does not throw for a broken promise, but reports it. */
+/** Runs one seed. A violated invariant is returned in the report, and is not thrown. */
 export async function runSeed(seed: number, options: RunOptions = {}): Promise<SeedReport> {
   const plan = planOf(seed, options);
   const world = new World(seed);
@@ -72,7 +78,7 @@ class Run {
   constructor(site: VirtualCluster, program: BankProgram) {
     this.#site = site;
     this.#program = program;
-    // The operator may not have heard yet that a removal has taken effect.
+    // `site.members` may still list a member whose removal has committed, so it is filtered.
     program.members = () =>
       [...site.members].filter(({ nodeId }) =>
         site.store.configurations.committed.members.some(({ id }) => id === nodeId)
@@ -96,7 +102,7 @@ class Run {
     await this.#live("second", site.plan.stormMs / 2);
   }
 
-  /** Lets the present cluster go through a storm, judges it, and returns its state. */
+  /** Runs a storm on the current cluster, checks the results, and returns the final state. */
   async #live(name: string, stormMs: number): Promise<Books> {
     const payments = new Payments(this.#site, this.#program, name);
     await this.#storm.run(payments, { name, stormMs });
@@ -116,7 +122,10 @@ class Run {
     return books;
   }
 
-  /** Follows "Snapshots" in docs/guides/state-machines.md, after a storm of faults without procedures. */
+  /**
+   * Triggers the refund bug during a storm without procedures. It then restarts all members with
+   * the corrected program, as "Snapshots" in docs/guides/state-machines.md describes.
+   */
   async #loseStateAndCorrect(payments: Payments, stormMs: number): Promise<void> {
     const site = this.#site;
     site.begun.add(LOST_STATE.name);
@@ -131,7 +140,10 @@ class Run {
     await checkAgreement(site);
   }
 
-  /** Waits until the members use the newest version that all of them have. */
+  /**
+   * Waits until the members use the newest version that all of them support. It does not wait if a
+   * node runs with `--cluster-version-max`.
+   */
   async #awaitVersion(job: Job): Promise<void> {
     const { members, world } = this.#site;
     const processes = [...members].map((member) => this.#program.processOf(member)!);
