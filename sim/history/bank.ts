@@ -1,5 +1,6 @@
-// I30: Transactions are atomic. The transactions of this check move amounts between the keys of a
-// range, so a read of the whole range must find the same total.
+// I30: Transactions are atomic. Clients move amounts between the keys of a range, as between bank
+// accounts, so every read of the whole range must find the same total. `check_history.ts` runs this
+// check.
 //
 // A violation:
 // 1. A transaction moves 10 from key A to key B.
@@ -14,13 +15,13 @@ import { describeOperation } from "./describe.ts";
 import { type Finding, HISTORY_RULES } from "./finding.ts";
 import type { KvOperation } from "./kv_operation.ts";
 
-/** Keys whose integers always have the same sum. */
+/** A range of keys whose values are integers that always have the same sum. */
 export interface ConservedTotal extends KeyRange {
   /** The sum of the integers. */
   readonly total: bigint;
 }
 
-/** Finds reads of the whole range with another sum. */
+/** Finds the reads of the whole range whose values do not add up to `total`. */
 export function checkBalance(
   history: readonly KvOperation[],
   { start, end, total }: ConservedTotal,

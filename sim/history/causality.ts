@@ -1,7 +1,9 @@
-// I21, I27: No client sees an effect before it was requested. An entry joins the log after its own
-// request, and after the requests of all entries before it. So no response, read or watch can show
-// it earlier. This also covers requests of unknown outcome, which have no response to order them
-// by.
+// I21, I27: No client sees the effect of a command before that command was requested.
+//
+// An entry is appended to the log after its own request was sent, and after the requests of all
+// earlier entries were sent. No response, read or watch may reveal the entry before the last of
+// those requests. Unlike `real_time.ts`, this check covers requests that never got a response.
+// `check_history.ts` runs it when it has the cluster's log.
 //
 // A violation:
 // 1. A read returns revision 8.
@@ -15,19 +17,21 @@ import { appliedOf, type KvOperation } from "./kv_operation.ts";
 import type { Moment } from "./operation.ts";
 import type { WatchedMessage, WatchRecord } from "./watch.ts";
 
-/** State of the store after one entry of the log. */
+/** An entry of the log, with the revisions of the store after that entry. */
 export interface LogPlace {
-  /** Entry of the log. */
+  /** The entry. */
   readonly entry: JournalEntry;
-  /** The store's revision after it. */
+  /** The store's revision after the entry. */
   readonly revision: number;
-  /** The first readable revision after it. */
+  /** The oldest revision that can still be read after the entry. */
   readonly compactRevision: number;
 }
 
-/** A place in the log, and the request before which it cannot have existed. */
+/** An entry of the log, with the request that must have been sent before anyone sees the entry. */
 interface Bound extends LogPlace {
-  /** The latest request among those of all entries up to here, or null if there is none. */
+  /**
+   * The request sent last, among those of this entry and all earlier ones; null if there is none.
+   */
   readonly request: KvOperation | null;
 }
 
@@ -88,12 +92,13 @@ function boundsOf(history: readonly KvOperation[], places: readonly LogPlace[]):
   });
 }
 
-/** State before the first entry. */
+/** The revisions of a store that has applied no entry. */
 const BEGINNING = { revision: 1, compactRevision: 0 } as const;
 
 /**
- * Returns the first place at which a revision has reached `least`, if that took an entry. Both
- * revisions only grow, so the search is binary.
+ * Returns the first entry after which the revision named by `which` is at least `least`. Returns
+ * undefined if a new store already has that revision, or if no entry reaches it. Both revisions
+ * only grow, so the search is binary.
  */
 function firstAt(
   bounds: readonly Bound[],

@@ -1,5 +1,24 @@
-// Checks a history of the store against all that it promises its clients. Most checks have a file
-// of their own in this folder, which opens with the rule.
+// Checks a history against everything that the store guarantees to its clients. A history is the
+// list of the clients' requests, each with its start, its end and its outcome. The simulator calls
+// `checkHistory` at the end of a run (`../workload/kv_workload.ts`).
+//
+// Most checks have a file of their own in this folder, which opens with the rule. This file runs
+// them, and adds three rules:
+//
+// - The final keys, settings, roles, tokens and authors equal those of the model store after it has
+//   replayed the log (I20, I43, I51).
+// - The operations on each key are linearizable (I23).
+// - Enough commands and reads were answered for the check to mean something.
+//
+// A violation:
+// 1. A client's write is acknowledged, and no later command changes the key.
+// 2. At the end of the run, the store lacks the key. That breaks I20.
+//
+// Exceptions:
+// - A check is skipped if the caller does not supply its input.
+// - Without the cluster's log, a request of unknown outcome may explain a difference from the model
+//   store. Such a difference makes the verdict `undecided`, as does a search for a linearization
+//   that gives up.
 
 import type { AuthReader, Key, KvRecord } from "@raftkv/core/kv";
 import { checkAttribution } from "./exactly_once.ts";
@@ -27,64 +46,67 @@ import { checkBalance, type ConservedTotal } from "./bank.ts";
 import { checkWatch, observationsOf, type WatchRecord } from "./watch.ts";
 import { describeOperation } from "./describe.ts";
 
-/** All that is known of what happened. */
+/** Everything that was recorded about a run: the input of the checks. */
 export interface HistoryAccount {
-  /** Operations of clients. */
+  /** The operations of all clients. */
   readonly history: readonly KvOperation[];
-  /** The whole log; what clients know of it, if not given. */
+  /** The cluster's whole log. Default: a log rebuilt from the responses in `history`. */
   readonly journal?: readonly JournalEntry[];
-  /** Events that watches delivered. */
+  /** The watches, each with the messages that it received. */
   readonly watches?: readonly WatchRecord[];
-  /** Holders of locks. */
+  /** The successful acquisitions of locks. */
   readonly holdings?: readonly LockHolding[];
-  /** Writes under a lock. */
+  /** The writes that succeeded with the fencing token of a lock. */
   readonly fencedWrites?: readonly FencedWrite[];
-  /** Sums that must not change. */
+  /** The ranges of keys whose sum must not change. */
   readonly totals?: readonly ConservedTotal[];
-  /** Content of the store at the end, in the order of the keys. */
+  /** The records of the store at the end of the run, sorted by key. */
   readonly finalRecords?: readonly KvRecord[];
-  /** Settings, roles, tokens and authors at the end. */
+  /** The store's access settings, roles, tokens and authors of keys at the end of the run. */
   readonly finalAuth?: AuthReader;
-  /** True time, for leases. */
+  /** The simulator's true time, against which the lifetimes of leases are checked. */
   readonly trueTime?: TrueTime;
-  /** The system clocks, for deadlines. It needs `trueTime`. */
+  /** The nodes' system clocks, against which deadlines are checked. Ignored without `trueTime`. */
   readonly systemClocks?: SystemClocks;
 }
 
-/** Least content of a history that the check requires. */
+/** The least activity that a history must contain. The check refuses a history with less. */
 export interface HistoryMinimum {
-  /** Answered commands. */
+  /** The least number of commands that were answered. */
   readonly commands: number;
-  /** Answered reads. */
+  /** The least number of reads that were answered. */
   readonly reads: number;
 }
 
 /** Options of a check. */
 export interface HistoryLimits extends SearchLimits {
-  /** At least one command and one read if not given. */
+  /** The least activity that the history must contain. Default: one command and one read. */
   readonly minimum?: HistoryMinimum;
 }
 
 /** Result of a check. */
 export interface HistoryReport {
   /**
-   * `accepted`: every promise was checked and kept. `refused`: one was broken, or too little
-   * happened. `undecided`: none is known to be broken, but not all could be checked.
+   * The overall result:
+   *
+   * - `accepted`: every check finished, and found no violation.
+   * - `refused`: a rule was broken, or the history contains too little activity.
+   * - `undecided`: no violation was found, but some check could not reach a result.
    */
   readonly verdict: "accepted" | "refused" | "undecided";
-  /** The promises that were broken. */
+  /** The violations. */
   readonly findings: readonly Finding[];
-  /** Parts that could not be checked, and the reasons. */
+  /** One message for each check that could not reach a result, with the reason. */
   readonly undecided: readonly string[];
-  /** Number of keys for which an order was searched. */
+  /** The number of keys for which a linearization was searched. */
   readonly keysSearched: number;
-  /** The leases that the time of the log has ended. */
+  /** The leases that expired during the replay of the log. */
   readonly leasesExpired: readonly ReferenceExpiry[];
-  /** Number of deadlines that have passed. */
+  /** The number of deadlines that passed. Keys of one write with the same deadline count once. */
   readonly deadlinesPassed: number;
 }
 
-/** Checks everything that the account allows to check. */
+/** Runs every check for which `account` contains the input. */
 export function checkHistory(
   account: HistoryAccount,
   limits: HistoryLimits = DEFAULT_LIMITS,
@@ -115,6 +137,7 @@ interface PartialReport {
   readonly undecided: readonly string[];
 }
 
+/** Replays the log on the model store, and runs the checks that need the log or that store. */
 function checkLog(
   account: HistoryAccount,
 ): PartialReport & { readonly ended: Pick<HistoryReport, "leasesExpired" | "deadlinesPassed"> } {
@@ -125,7 +148,7 @@ function checkLog(
   const named = [...attribution, ...checkRenewals(journal)];
   const found = differences.length > 0 ? differences : [
     ...checkReads(history, store),
-    // Without the log, the positions of commands are guesses.
+    // A log rebuilt from responses only guesses the positions of commands, so skip this check.
     ...account.journal === undefined ? [] : checkCausality(history, places, watches),
     ...watches.flatMap((watch) => checkWatch(watch, store)),
     ...checkFinal(store, account.finalRecords),
@@ -138,7 +161,8 @@ function checkLog(
   const unknown = history.filter((each) =>
     commandOf(each) !== null && each.outcome.kind === "unknown"
   );
-  // Without the log, a request without an answer may be missing.
+  // A log rebuilt from responses lacks the requests of unknown outcome. If there are any, a
+  // difference may be their effect, so it proves no violation.
   if (first === undefined || account.journal !== undefined || unknown.length === 0) {
     return { findings: [...named, ...found], undecided: [], ended };
   }
@@ -149,6 +173,7 @@ function checkLog(
   return { findings: named, undecided, ended };
 }
 
+/** Searches for a linearization of the operations on each key. */
 function checkParts(
   history: readonly KvOperation[],
   limits: SearchLimits,
@@ -171,7 +196,10 @@ function checkParts(
   return { findings, undecided, keysSearched: parts.size };
 }
 
-/** Returns the revision in an answer: if all is well, the store's order is that of revisions. */
+/**
+ * Returns the revision in an operation's response, as a hint for the search. A correct store
+ * executes operations in the order of their revisions.
+ */
 function revisionOf({ outcome }: KvOperation): number {
   if (outcome.kind !== "answered") return Infinity;
   const { answer } = outcome;
@@ -212,7 +240,10 @@ function checkFinal(
   }];
 }
 
-/** Says how far the operations on a key can be explained, and which one cannot. */
+/**
+ * Describes the longest valid order of the operations on a key, and the operations that cannot come
+ * next.
+ */
 function describeKeyCounterexample(
   counterexample: Counterexample<KeyState, KeyRequest, KeyResponse>,
   { key, history }: { readonly key: Key; readonly history: readonly KvOperation[] },
@@ -247,7 +278,7 @@ function describeState(state: KeyState): string {
 const SHOWN_OPERATIONS = 6;
 const SHOWN_CHARACTERS = 24;
 
-/** Compares the final settings, roles, tokens and authors with the reference store. */
+/** Compares the final settings, roles, tokens and authors with those of the model store. */
 function checkFinalAuth(final: AuthReader, store: ModelStore): Finding[] {
   const { isEnabled, isAudited, roles, tokens } = store.auth;
   const { access, audit } = HISTORY_RULES;

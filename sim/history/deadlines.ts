@@ -1,6 +1,9 @@
-// I52: No deadline passes before the system clocks of a majority have reached it. Each passes soon
-// once the clocks are right, and the date of the store returns to the true date. `replay.ts` checks
-// that the keys of one write expire together.
+// I52: A key with a deadline does not expire before the system clocks of a majority have reached
+// the deadline. Once the clocks are right, an overdue key expires soon, and the store's date
+// returns to the true date.
+//
+// A deadline is the absolute date at which a key of Deno KV expires. `check_history.ts` runs this
+// check for simulated runs. `replay.ts` checks that the keys of one write expire together.
 //
 // A violation:
 // 1. A key is written with a deadline in one hour.
@@ -8,10 +11,10 @@
 // 3. The leader deletes the key.
 //
 // Exceptions:
-// - Lateness counts only from the time since which a quorum has run with right clocks, and may
-//   reach `LEASE_LATE_MS_MAX`.
-// - The date of the store may be off by `DATE_ERROR_MS_MAX`, and by any amount until shortly after
-//   the faults.
+// - A key may expire up to `LEASE_LATE_MS_MAX` late. The delay counts only from the time since
+//   which a quorum has been running with right clocks.
+// - The store's date may be off by `DATE_ERROR_MS_MAX`. Until `LEASE_LATE_MS_MAX` after the faults
+//   have ended, it may be off by any amount.
 
 import { type Finding, HISTORY_RULES } from "./finding.ts";
 import type { JournalEntry } from "./journal.ts";
@@ -22,7 +25,10 @@ import type { ModelStore } from "./model_store.ts";
 export interface SystemClocks {
   /** The date at true time 0, in milliseconds since 1970. */
   readonly epochMs: number;
-  /** Returns the latest date that a majority's clocks showed between the commits of two entries. */
+  /**
+   * Returns the latest date that the clocks of a majority had reached between the commits of two
+   * entries, in milliseconds since 1970.
+   */
   majorityMs(fromIndex: number, toIndex: number): number;
 }
 
@@ -55,7 +61,8 @@ export function checkDeadlines(
 }
 
 /**
- * The error that the store's date may have. It adds up the age of a clock report, the drift that a
- * leader tolerates, and the time for which it trusts its own timestamps.
+ * The most by which the store's date may differ from the true date. It is the sum of the age of a
+ * clock report, the drift that a leader tolerates, and the margin within which the store trusts a
+ * leader's timestamps.
  */
 const DATE_ERROR_MS_MAX = 8_000;

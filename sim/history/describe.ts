@@ -1,4 +1,5 @@
-// Operations in one line each, for people.
+// Formats operations, requests and results as one line of text each. The checks in this folder use
+// these lines as evidence of a violation, and `timeline.ts` uses them as labels.
 
 import {
   type Command,
@@ -35,7 +36,7 @@ export function describeRequest(request: KvRequest): string {
   return `${isLinearizable ? "read" : "stale read"}${most} ${describeRange(request)}${at}`;
 }
 
-/** Describes the end of an operation. */
+/** Describes an operation's outcome: its response, or that it failed, or that it is unknown. */
 export function describeOutcome({ outcome }: KvOperation): string {
   switch (outcome.kind) {
     case "failed":
@@ -193,7 +194,7 @@ function describeRange({ start, end }: KeyRange): string {
   return `[${show(start)}, ${end === null ? "end" : show(end)})`;
 }
 
-/** A value; of a long one its beginning and its length. */
+/** Formats a value. A long value is cut short, and followed by its length. */
 function describeValue(value: Uint8Array): string {
   const shown = String.fromCharCode(...value.subarray(0, SHOWN_BYTES_MAX));
   const rest = value.length > SHOWN_BYTES_MAX ? `… (${value.length} bytes)` : "";

@@ -1,4 +1,5 @@
-// Compares the responses to clients with the log.
+// Compares the responses that clients received with the cluster's log. `check_history.ts` runs this
+// check when it has that log.
 //
 // I20: An acknowledged command is in the log, with exactly that result.
 //
@@ -12,15 +13,16 @@
 // 3. The store applies it again, which breaks I22.
 //
 // Exceptions:
-// - A command may be in the log several times, or in spite of a failure. Entries that were refused,
-//   or recognized as repetitions, have no effect and do not count.
+// - A command may appear in the log several times, and even after a response that says it failed.
+//   An entry does not count if the store refused it or recognized it as a retry, because such an
+//   entry has no effect.
 
 import { describeOperation, describeRequest, describeResult } from "./describe.ts";
 import { type Finding, HISTORY_RULES } from "./finding.ts";
 import type { JournalEntry } from "./journal.ts";
 import { appliedOf, commandOf, isRepeated, isSame, type KvOperation } from "./kv_operation.ts";
 
-/** Compares a history with the journal of its log. */
+/** Checks I20, I21 and I22 by matching each command in the history with its entries in the log. */
 export function checkAttribution(
   history: readonly KvOperation[],
   journal: readonly JournalEntry[],
@@ -60,7 +62,8 @@ function checkAcknowledged(
   if (applied === null) return [];
   const entry = byIndex.get(applied.index);
   const other = entry?.operation ?? null;
-  // A copy that joined a pending entry gets the result of that entry as a replay.
+  // A retry that arrives while the original's entry is pending gets no entry of its own. It
+  // receives the result of the original's entry, marked as `replayed`.
   const result = isRepeated(applied.result) ? { ...entry?.result, replayed: true } : entry?.result;
   const isThere = other === operation.id && isSame(result, applied.result) &&
     isSame(entry?.command, operation.request);

@@ -1,16 +1,17 @@
-// A broken promise in a history, in a form that a person can follow.
+// The type in which every check in this folder reports a violation, and the names of the rules that
+// can be violated. `tests/methods/invariants.md` lists the rules by their numbers.
 
-/** One promise that a history breaks. */
+/** One violation of a rule by a history. */
 export interface Finding {
-  /** The promise, by its number and name. */
+  /** The number and name of the rule. */
   readonly rule: string;
-  /** Explanation, in one or more lines. */
+  /** The explanation for a person, in one or more lines. */
   readonly evidence: string;
-  /** The operations that cannot all be right, by their numbers. */
+  /** The ids of the operations that together show the violation. The list may be empty. */
   readonly operations: readonly number[];
 }
 
-/** The promises that histories are held to; {@linkcode Finding.rule} is one of them. */
+/** The rules that a history must satisfy. {@linkcode Finding.rule} is one of them. */
 export const HISTORY_RULES = {
   acknowledged: "I20 acknowledged writes stay",
   phantom: "I21 no phantom values",

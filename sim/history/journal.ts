@@ -1,5 +1,8 @@
-// The log of a history: its commands in their order, each with its result and the client that sent
-// it.
+// The journal is the Raft log as the checks in this folder see it: the commands in log order, each
+// with its result and the client operation that requested it.
+//
+// The simulator records the journal from the nodes (`../workload/log_recorder.ts`). A caller that
+// cannot see the log gets an approximation from `journalOf`.
 
 import type {
   Author,
@@ -11,12 +14,12 @@ import type {
 } from "@raftkv/core/kv";
 import { appliedOf, commandOf, isRepeated, type KvOperation } from "./kv_operation.ts";
 
-/** Marks a command whose request is not known. */
+/** The value of `JournalEntry.operation` for a command that matches no known request. */
 export const NOBODY: number = -1;
 
-/** The audit's record of one entry. */
+/** What the store's audit recorded about one entry. */
 export interface AuditRecord {
-  /** The origin of the command. */
+  /** Who sent the command, and when. */
   readonly author: Author;
   /** The keys that the entry changed. */
   readonly changed: ChangedKeys;
@@ -24,28 +27,33 @@ export interface AuditRecord {
 
 /** One command of the log. */
 export interface JournalEntry {
-  /** Index in the log; it grows from entry to entry. */
+  /** The index in the log. It grows from entry to entry. */
   readonly index: number;
-  /** The term of the leader that took it in. */
+  /** The term of the leader that appended the entry. */
   readonly term: number;
-  /** That leader's clock then, in milliseconds. */
+  /** The timestamp that the leader gave the entry, in milliseconds. */
   readonly timeMs: number;
-  /** The sender. Default: one of whom nothing is known. */
+  /** The sender of the command. Default: an anonymous caller. */
   readonly caller?: Caller;
-  /** The audit's record; null if it made none, absent if that is not known. */
+  /** The audit's record of the entry. It is null if the audit made none, and absent if unknown. */
   readonly audit?: AuditRecord | null;
-  /** Request. */
+  /** The command. */
   readonly command: Command;
-  /** Answer of the store. */
+  /** The result that the store returned. */
   readonly result: CommandResult;
-  /** Operation that requested it; null for the cluster itself; {@linkcode NOBODY}. */
+  /**
+   * The id of the operation that requested the command. It is null if the cluster proposed the
+   * command itself, and {@linkcode NOBODY} if no request matches.
+   */
   readonly operation: number | null;
 }
 
 /**
- * Returns the log as far as clients know it: their answers, in the order of the answers. It lacks
- * requests that were refused or are of unknown outcome, and its time does not move, so that leases
- * never end. Without the log of the cluster there is no better one.
+ * Rebuilds the log from the responses in a history, for a caller that cannot see the cluster's log.
+ * The entries are sorted by the indexes in the responses.
+ *
+ * The result lacks the commands that were refused or whose outcome is unknown. All its timestamps
+ * are 0, so no lease expires in it.
  */
 export function journalOf(history: readonly KvOperation[]): JournalEntry[] {
   const entries: JournalEntry[] = [];
@@ -63,7 +71,10 @@ export function journalOf(history: readonly KvOperation[]): JournalEntry[] {
   return entries;
 }
 
-/** A repeated answer belongs to the first one: its revision shows which. */
+/**
+ * Inserts a command whose response was a replay of an earlier result. The index in such a response
+ * may be that of the retry, so the revision decides where the command took effect.
+ */
 function insertWhereItActed(entries: JournalEntry[], entry: JournalEntry): void {
   const revision = revisionOf(entry);
   const found = entries.findIndex((each) => revisionOf(each) >= revision);

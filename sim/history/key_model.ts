@@ -1,7 +1,9 @@
-// One key of the store as a sequential object.
+// A sequential model of one key: the states that the key can have after an operation, given the
+// operation's response. `check_history.ts` hands it to the search in `linearizability.ts`, with the
+// operations that `partition_by_key.ts` has extracted for the key.
 //
-// It is separate from `ModelStore`, which follows one known log. The search for a linearization knows
-// no log: it tries many orders, and needs small states that it can compare and return to.
+// It is separate from `ModelStore`, which follows one known log. The search knows no log. It tries
+// many orders, and needs small states that it can compare and backtrack to.
 
 import {
   type Compare,
@@ -15,49 +17,52 @@ import {
 import type { Model } from "./linearizability.ts";
 import type { Operation } from "./operation.ts";
 
-/** State of a key: nothing, or a value, as one character a byte, and its version. */
+/** The state of a key: its value and version, or null if the key does not exist. */
 export type KeyState = null | {
-  /** The value. */
+  /** The value, as a string with one character for each byte. */
   readonly value: string;
-  /** Number of writes since it was created. */
+  /** The number of writes since the key was created. */
   readonly version: number;
 };
 
-/** Part of an operation of the store that concerns one key. */
+/** The part of a transaction or read that concerns one key. */
 export interface KeyRequest {
-  /** Its conditions on this key. */
+  /** The comparisons on this key that the model can evaluate. */
   readonly compares: readonly Compare[];
-  /** Whether it has conditions on other keys, too. */
+  /**
+   * Whether the transaction has further comparisons, which the model cannot evaluate: those of
+   * other keys, of ranges, of revisions or of leases. Any of them may have failed.
+   */
   readonly dependsOnOthers: boolean;
-  /** Changes to the key if all conditions hold. */
+  /** The steps on this key if all comparisons hold. */
   readonly operations: readonly KeyStep[];
-  /** Changes to the key otherwise. */
+  /** The steps on this key if a comparison fails. */
   readonly otherwise: readonly KeyStep[];
 }
 
 /** One step of an operation, as far as it concerns the key. */
 export type KeyStep =
   | {
-    /** A change of, or a look at, the key. */
+    /** A write or a read of the key. */
     readonly kind: "step";
-    /** Kind of change. */
+    /** The write or the read. */
     readonly step: KeyChange;
-    /** Result; null if the answer does not say. */
+    /** The step's result; null if the response does not contain it. */
     readonly result: OperationResult | null;
   }
   | {
-    /** A condition within, with branches of its own. */
+    /** A nested transaction, with comparisons and branches of its own. */
     readonly kind: "nested";
-    /** Request for the key. */
+    /** The part of the nested transaction that concerns the key. */
     readonly request: KeyRequest;
-    /** Branch that was taken; null if the answer does not say. */
+    /** The branch that the store took; null if the response does not say. */
     readonly answer: KeyResponse | null;
   };
 
-/** Changes to one key. */
+/** A write or a read of one key. */
 export type KeyChange = Extract<Step, { kind: "put" | "delete" | "get" | "increment" }>;
 
-/** Branch of a transaction. */
+/** Tells which branch of a transaction the store took. */
 export interface KeyResponse {
   /** Whether the conditions held. */
   readonly succeeded: boolean;
@@ -66,7 +71,7 @@ export interface KeyResponse {
 /** The part of an operation that concerns one key. */
 export type KeyOperation = Operation<KeyRequest, KeyResponse>;
 
-/** One key, absent at first. */
+/** The model of one key, which does not exist at first. */
 export const KEY_MODEL: Model<KeyState, KeyRequest, KeyResponse> = {
   initial: null,
   fingerprint: (state) => state === null ? "" : `${state.version}:${state.value}`,
@@ -74,7 +79,7 @@ export const KEY_MODEL: Model<KeyState, KeyRequest, KeyResponse> = {
     statesAfter(state, request, outcome.kind === "answered" ? outcome.answer : null),
 };
 
-/** The value as the state of a key has it. */
+/** Converts a value to a string with one character for each byte, as `KeyState` stores it. */
 export function textOf(value: Uint8Array): string {
   if (value.length < 256) return keyFromBytes(value);
   const text = TEXTS.get(value) ?? keyFromBytes(value);
@@ -82,7 +87,7 @@ export function textOf(value: Uint8Array): string {
   return text;
 }
 
-/** The texts of long values, which a search visits many times. */
+/** Caches the strings of long values, because a search converts each of them many times. */
 const TEXTS = new WeakMap<Uint8Array, string>();
 
 function statesAfter(
@@ -112,8 +117,8 @@ function statesAfterAll(state: KeyState, steps: readonly KeyStep[]): readonly Ke
 }
 
 /**
- * Returns the state after one step, in an array of its own; null if the step cannot give this
- * answer.
+ * Returns the state after one step, or null if the step cannot have produced its result in `state`.
+ * The state is wrapped in an array, because null is a valid state too.
  */
 function stateAfter(
   state: KeyState,
@@ -148,7 +153,7 @@ function stateAfter(
   }
 }
 
-/** Whether an answer shows just this state; keys alone may have been asked for. */
+/** Whether a record in a response has the value and version of `state`, or both are null. */
 function isRecordOf(state: KeyState, record: KvRecord | null): boolean {
   if (state === null || record === null) return state === record;
   return state.version === record.version && state.value === textOf(record.value);
@@ -174,7 +179,7 @@ function isTrue(state: KeyState, compare: Compare): boolean {
   }
 }
 
-/** Whether two values stand in a relation. */
+/** Whether the comparison `left relation right` is true. */
 export function isRelated<T>(left: T, relation: Compare["relation"], right: T): boolean {
   switch (relation) {
     case "=":

@@ -1,4 +1,6 @@
-// Histories of the key-value store: what its clients ask and are answered.
+// The requests and responses that make up a history of the key-value store, and helpers to inspect
+// them. Clients record their operations in these types, and the checks in this folder read them.
+// `operation.ts` defines the parts that do not depend on the store.
 
 import { bytesEqual } from "@raftkv/core/bytes";
 import type { Command, CommandResult, Key, KeyRange, KvRecord } from "@raftkv/core/kv";
@@ -6,43 +8,43 @@ import { keyAfter } from "@raftkv/core/kv";
 import type { ReadProof } from "@raftkv/core/raft";
 import type { Operation } from "./operation.ts";
 
-/** Anything a client asks of the store. */
+/** A request to the store: a command, which goes through the log, or a read. */
 export type KvRequest = Command | ReadRequest;
 
 /** A read of one key or of a range. */
 export interface ReadRequest extends KeyRange {
   /** Distinguishes it from commands. */
   readonly kind: "read";
-  /** As of which revision; null for that at which it is served. */
+  /** The revision to read at; null for the current revision of the node that serves the read. */
   readonly revision: number | null;
-  /** Most records to answer with. */
+  /** The largest number of records to return. */
   readonly limit: number;
-  /** Whether it must see all that was acknowledged before it was made. */
+  /** Whether the read must see every write that was acknowledged before the read began. */
   readonly isLinearizable: boolean;
 }
 
-/** Any answer. */
+/** The response to a command or to a read. */
 export type KvAnswer = AppliedAnswer | ReadAnswer;
 
-/** A command was carried out. */
+/** The response to a command that the store has applied. The result may be a refusal. */
 export interface AppliedAnswer {
   /** Distinguishes it from reads. */
   readonly kind: "applied";
-  /** Index in the log, or any other number that grows with it. */
+  /** The command's index in the log, or any other number that grows with that index. */
   readonly index: number;
-  /** Result. */
+  /** The result of the command. */
   readonly result: CommandResult;
 }
 
-/** A read was served. */
+/** The response to a read. */
 export interface ReadAnswer {
   /** Distinguishes it from commands. */
   readonly kind: "read";
-  /** The store's revision then, whichever was asked for. */
+  /** The store's revision when it served the read, even if the read asked for another revision. */
   readonly revision: number;
-  /** Entries, in the order of the keys. */
+  /** The records that were found, sorted by key. */
   readonly records: readonly KvRecord[];
-  /** Proof that the leader still led; absent if none was needed, or it is not known. */
+  /** How the leader confirmed its leadership; absent if the read needed no proof, or if unknown. */
   readonly proof?: ReadProof;
 }
 
@@ -66,7 +68,7 @@ export function revisionOf(answer: KvAnswer): number | null {
   return answer.result.kind === "refused" ? null : answer.result.revision;
 }
 
-/** Whether an answer is that of an earlier sending. */
+/** Whether a result is the cached result of an earlier attempt, which the store has replayed. */
 export function isRepeated(result: CommandResult): boolean {
   return "replayed" in result && result.replayed === true;
 }
@@ -81,7 +83,7 @@ export function isWithin({ start, end }: KeyRange, key: Key): boolean {
   return key >= start && (end === null || key < end);
 }
 
-/** Whether two answers say the same, field by field and byte by byte. */
+/** Whether two values are deeply equal, field by field and byte by byte. */
 export function isSame(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true;
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
@@ -93,7 +95,7 @@ export function isSame(a: unknown, b: unknown): boolean {
   const [left, right] = [a as Record<string, unknown>, b as Record<string, unknown>];
   for (const name of Object.keys(left)) if (!isSame(left[name], right[name])) return false;
   for (const name of Object.keys(right)) {
-    // A field that is undefined is no other answer than one that is not there.
+    // A field that is undefined counts as equal to a missing field.
     if (right[name] !== undefined && left[name] === undefined) return false;
   }
   return true;

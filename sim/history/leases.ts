@@ -1,8 +1,9 @@
-// I28: A lease lives for its time to live after its last grant or renewal, and expires soon after
-// that. It is never renewed once it has ended.
+// I28: A lease lasts at least its time to live after its last grant or renewal, and expires soon
+// after that. No renewal succeeds once the lease has ended.
 //
-// `replay.ts` checks this by the timestamps of the log. This file checks it against true time,
-// which only a simulator knows.
+// `replay.ts` checks this by the timestamps in the log. This file checks it against true time,
+// which only a simulator knows, and looks for renewals of revoked leases. `check_history.ts` runs
+// these checks.
 //
 // A violation:
 // 1. A client renews a lease of ten seconds.
@@ -10,11 +11,11 @@
 // 3. The lease expires four seconds after the renewal.
 //
 // Exceptions:
-// - A lease may end early if the leaders' clocks have not kept the pace of true time.
-// - Lateness counts only from the time since which a quorum has run with right clocks, and may
-//   reach `LEASE_LATE_MS_MAX`.
-// - A revoked id may be renewed once it may belong to a new lease. Any atomic write can cause that,
-//   since its result does not say which ids its keys got.
+// - A lease may end early if the leaders' clocks have not kept pace with true time.
+// - A lease may expire up to `LEASE_LATE_MS_MAX` late. The delay counts only from the time since
+//   which a quorum has been running with right clocks.
+// - The id of a revoked lease may be renewed once a new lease may have got that id. This holds for
+//   all ids after any atomic write of Deno KV, whose result does not name the leases it created.
 
 import type { OperationResult } from "@raftkv/core/kv";
 import { type Finding, HISTORY_RULES } from "./finding.ts";
@@ -24,36 +25,36 @@ import type { ReferenceLease } from "./model_draft.ts";
 import type { ReferenceExpiry } from "./model_results.ts";
 import type { ModelStore } from "./model_store.ts";
 
-/** Relation of true time to the log. */
+/** What the simulator knows about the true time of a run. */
 export interface TrueTime {
   /** Returns the true time at which the leader accepted an entry, in milliseconds. */
   readonly trueMsOf: (entry: JournalEntry) => number;
-  /** Whether the leaders' clocks have kept the pace of true time: else leases may end early. */
+  /** Whether the leaders' clocks have kept pace with true time. If not, leases may end early. */
   readonly clocksAreRight: boolean;
   /**
-   * Time since which a quorum has run and clocks have been right; Infinity if there is none.
+   * The true time since which a quorum has been running with right clocks, in milliseconds. It is
+   * Infinity if that time never came.
    */
   readonly calmSinceMs: number;
-  /** The end of the history. */
+  /** The true time at which the history ends, in milliseconds. */
   readonly endMs: number;
 }
 
 /** Longest time that an expired lease may live on while a quorum runs, in milliseconds. */
 export const LEASE_LATE_MS_MAX: number = 5_000;
 
-/** Finds leases that were renewed after their end, by the answers alone. */
+/** Finds leases that were renewed after their revocation. It uses only the results in the log. */
 export function checkRenewals(journal: readonly JournalEntry[]): Finding[] {
   const findings: Finding[] = [];
   const revoked = new Map<number, number>();
   for (const { index, command, result, operation } of journal) {
     if (isRepeated(result)) continue;
     if (result.kind === "lease_granted") revoked.delete(result.lease);
-    // A key that was put with a time to live got a lease of its own, perhaps of an id that was
-    // free.
+    // A put with a time to live creates a lease for its key, which may reuse a revoked id.
     if (result.kind === "committed") {
       for (const id of leasesIn(result.results)) revoked.delete(id);
     }
-    // An atomic write does not tell which ids its keys got.
+    // An atomic write may reuse any revoked id, and its result does not say which.
     if (command.kind === "atomic_write") revoked.clear();
     if (result.kind === "lease_revoked") revoked.set(result.lease, index);
     if (result.kind !== "lease_renewed") continue;

@@ -1,8 +1,13 @@
 // I23: A concurrent history is linearizable (Herlihy and Wing 1990). Some order of its operations
 // follows real time, and a sequential object would give each of their responses in that order.
 //
-// The search is that of Wing and Gong (1993), with Lowe's cache (2017). It lifts operations depth
-// first from a list of calls and returns, and remembers the situations that led nowhere.
+// The search is that of Wing and Gong (1993), with Lowe's cache (2017). It keeps all calls and
+// returns in a list, sorted by time. Depth first, it picks an operation that may come next and
+// "lifts" it: it removes the operation from the list. At a dead end, it puts the operation back. A
+// "situation" is a set of lifted operations together with the object's state. The search caches
+// situations, so that it explores none twice.
+//
+// `check_history.ts` runs the search once for each key, with the model in `key_model.ts`.
 //
 // A violation:
 // 1. A write of 1 ends, and a write of 2 then begins and ends.
@@ -23,25 +28,26 @@ export interface Model<State, Request, Answer> {
   readonly initial: State;
 
   /**
-   * The states to which the operation may lead if it is carried out in `state`: none if it cannot
-   * have given its answer there. One of unknown outcome may have given any.
+   * Returns the states that can result from executing the operation in `state`. The list is empty
+   * if the operation cannot have produced its response there. An operation of unknown outcome may
+   * have produced any response.
    */
   step(state: State, operation: Operation<Request, Answer>): readonly State[];
 
-  /** A text that is equal for equal states only. */
+  /** Returns a string that identifies the state: different states must have different strings. */
   fingerprint(state: State): string;
 }
 
 /** Result of a search. */
 export type CheckResult<State, Request, Answer> =
   | {
-    /** There is an explanation. */
+    /** The history is linearizable. */
     readonly kind: "linearizable";
-    /** One explanation: the operations in an order in which all answers are right. */
+    /** The operations in one order in which every response is correct. */
     readonly order: readonly Operation<Request, Answer>[];
   }
   | {
-    /** There is none. */
+    /** The history is not linearizable. */
     readonly kind: "refused";
     /** Longest order that was found, and the reason why it ends. */
     readonly counterexample: Counterexample<State, Request, Answer>;
@@ -49,29 +55,31 @@ export type CheckResult<State, Request, Answer> =
   | {
     /** The search has reached its limit. The history may or may not be linearizable. */
     readonly kind: "gave_up";
-    /** Number of states that were remembered by then. */
+    /** The number of situations that the search had cached when it gave up. */
     readonly situations: number;
   };
 
-/** The longest order of operations that explains their responses. */
+/** The longest valid order that the search found, and the operations that cannot extend it. */
 export interface Counterexample<State, Request, Answer> {
-  /** The operations that can be explained, in order. */
+  /** The operations of that order. */
   readonly order: readonly Operation<Request, Answer>[];
-  /** The state after them. */
+  /** The object's state after those operations. */
   readonly state: State;
-  /** One of these open operations must be next, and none can be. */
+  /** The operations that real time allows to come next. None of them leads to a longer order. */
   readonly candidates: readonly Operation<Request, Answer>[];
-  /** The first of them to be answered: it cannot wait any longer. */
+  /** The candidate that returned first. It must precede every operation that is not a candidate. */
   readonly due: Operation<Request, Answer>;
 }
 
 /** Bounds of a search. */
 export interface SearchLimits {
-  /** Most situations to remember; about 100 bytes each. */
+  /** The largest number of situations to cache. Each takes about 100 bytes. */
   readonly situationsMax: number;
 }
 
-/** Enough for any history whose operations do not all overlap; a few dozen MiB at most. */
+/**
+ * The default limits. They suffice unless all operations overlap, and take a few dozen MiB at most.
+ */
 export const DEFAULT_LIMITS: SearchLimits = { situationsMax: 300_000 };
 
 /** Returns the probable position of an operation in the order. */
@@ -80,13 +88,13 @@ export type PlaceOf = (operation: Operation<unknown, unknown>) => number;
 /** Options of a search. */
 export interface SearchOptions extends SearchLimits {
   /**
-   * Order in which several answered operations are tried: the lowest first. It changes only the
-   * time of the search. The order of their calls, if not given.
+   * A hint for choosing among answered operations: the search tries the lowest number first. The
+   * hint affects only how long the search takes. Default: the order of the calls.
    */
   readonly likelyPlaceOf?: PlaceOf;
 }
 
-/** Searches for an explanation. Failed operations are no part of it. */
+/** Searches for a linearization of the history. It ignores operations that certainly failed. */
 export function linearize<State, Request, Answer>(
   history: readonly Operation<Request, Answer>[],
   model: Model<State, Request, Answer>,
@@ -102,12 +110,12 @@ function callOrderOf({ invoked }: Operation<unknown, unknown>): number {
   return invoked.order;
 }
 
-/** One operation chosen, and what is still to be tried after it. */
+/** One level of the depth-first search: the operation just lifted, and the choices that follow. */
 interface Frame<State> {
   readonly state: State;
-  /** The operation that led here; -1 at the start. */
+  /** The position in `#operations` of the operation just lifted; -1 in the first frame. */
   readonly operation: number;
-  /** The highest number among the operations lifted so far. */
+  /** The highest position among the operations lifted so far. */
   readonly highest: number;
   readonly choices: readonly { readonly operation: number; readonly state: State }[];
   next: number;
@@ -119,7 +127,7 @@ class Search<State, Request, Answer> {
   readonly #calls: CallList;
   readonly #seen = new Set<string>();
   readonly #frames: Frame<State>[] = [];
-  /** Answered operations not yet lifted. */
+  /** The number of answered operations that are not lifted yet. */
   #left: number;
   #fewestLeft = Infinity;
   #counterexample: Counterexample<State, Request, Answer> | null = null;
@@ -203,7 +211,7 @@ class Search<State, Request, Answer> {
       const isAnswered = this.#isAnswered(candidate);
       for (const next of this.#model.step(state, candidate)) {
         if (isAnswered) answered.push({ operation, state: next });
-        // An unknown operation that changes nothing explains no more than one that never happened.
+        // If an operation of unknown outcome changes nothing here, leaving it out is just as good.
         else if (this.#differ(state, next)) unknown.push({ operation, state: next });
       }
     }
@@ -226,11 +234,15 @@ class Search<State, Request, Answer> {
 }
 
 /**
- * Calls and returns in the order of their moments, from which operations are lifted and put back.
+ * A doubly linked list of calls and returns, sorted by time. The search removes (lifts) an
+ * operation's call and return, and puts them back when it backtracks.
  */
 class CallList {
   readonly #count: number;
-  /** Node `i` is the call of operation `i`, `count + i` its return, `2 * count` the anchor. */
+  /**
+   * The successor of each node. Node `i` is the call of operation `i`, node `count + i` is its
+   * return, and node `2 * count` is the sentinel that closes the ring.
+   */
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
   readonly #hasReturn: readonly boolean[];
@@ -266,7 +278,10 @@ class CallList {
     this.#relink(operation);
   }
 
-  /** The operations that were called before the first return, and the one that returns there. */
+  /**
+   * Returns the operations that may come next: those called before the first return in the list.
+   * `due` is the operation of that return, or -1 if no return is left.
+   */
   pending(): { readonly pending: readonly number[]; readonly due: number } {
     const pending: number[] = [];
     const anchor = 2 * this.#count;
@@ -277,7 +292,10 @@ class CallList {
     return { pending, due: -1 };
   }
 
-  /** Together with `highest`, says which operations are lifted: all up to it but these. */
+  /**
+   * Returns a string that identifies the set of lifted operations. It consists of `highest`, the
+   * last lifted operation, and the earlier operations that are not lifted.
+   */
   holesBefore(highest: number): string {
     let holes = `${highest}`;
     const anchor = 2 * this.#count;

@@ -1,7 +1,9 @@
-// I29: Fencing tokens only increase. The holder of a lock gets the revision at which it took the
-// lock as its token. No two holders get the same token, and no write passes with a smaller token
-// than an earlier write had. That protects a resource from a holder that has lost the lock without
-// knowing it.
+// I29: Fencing tokens only increase. A holder's token is the revision at which it acquired the
+// lock. No two holders get the same token, and no write succeeds with a smaller token than that of
+// an earlier write. This protects a resource from a holder that has lost the lock without knowing
+// it.
+//
+// `check_history.ts` runs this check on the records of `../workload/lock_user.ts`.
 //
 // A violation:
 // 1. A takes the lock with token 5, pauses, and loses it.
@@ -15,31 +17,31 @@ import type { Key } from "@raftkv/core/kv";
 import { type Finding, HISTORY_RULES } from "./finding.ts";
 import type { Moment } from "./operation.ts";
 
-/** A client has acquired a lock. */
+/** One successful acquisition of a lock. */
 export interface LockHolding {
   /** The lock's key. */
   readonly lock: Key;
-  /** Holder. */
+  /** The name of the client that acquired the lock. */
   readonly client: string;
-  /** The lock's create revision. */
+  /** The fencing token, which is the create revision of the lock's key. */
   readonly token: number;
-  /** The operation that took it. */
+  /** The id of the operation that acquired the lock. */
   readonly operation: number;
   /** The start of that operation. */
   readonly invoked: Moment;
-  /** When the holder learned of it. */
+  /** The end of that operation, when the client learned that it holds the lock. */
   readonly ended: Moment;
 }
 
-/** A write that names a token, and was let through. */
+/** A write that carried a fencing token, and that the store accepted. */
 export interface FencedWrite {
   /** The lock's key. */
   readonly lock: Key;
-  /** The token it named. */
+  /** The token that the write carried. */
   readonly token: number;
-  /** The revision it took. */
+  /** The revision that the write created. */
   readonly revision: number;
-  /** The operation. */
+  /** The id of the write's operation. */
   readonly operation: number;
 }
 

@@ -1,7 +1,9 @@
 /**
- * Checks the answers that clients of a key-value store received: whether one order of all
- * operations, in keeping with real time, explains every answer, every watch and every lease. It
- * needs no simulator, only a recorded history.
+ * Checks the responses that clients of a key-value store received. One order of all operations must
+ * respect real time, and must explain every response, watch event and lease expiry.
+ *
+ * Record a history with `HistoryRecorder`, and pass it to `checkHistory`. The simulator does so in
+ * its runs of the store, but the checks need only the history and work without a simulator.
  *
  * @module
  */

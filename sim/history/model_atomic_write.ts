@@ -1,5 +1,8 @@
-// The atomic writes of Deno KV in the reference store. It shares only the encoding of numbers with the
-// real one.
+// Computes what the mutations of a Deno KV atomic write do to their keys. `model_store.ts`, the
+// simple second implementation that the real store is compared with, calls `effectOf` once the
+// write's checks have passed, and commits the result.
+//
+// Only the encoding of numbers is shared with the real store.
 
 import { LIMITS } from "@raftkv/core";
 import {
@@ -14,13 +17,16 @@ import {
 } from "@raftkv/core/kv";
 import { keyBytesOf, type ModelSnapshot } from "./model_draft.ts";
 
-/** The last value that an atomic write gives a key. */
+/** The value that a key has after an atomic write. */
 export interface WrittenValue extends EncodedValue {
-  /** The date at which the key expires; 0 for never. */
+  /** The date at which the key expires, in milliseconds since 1970; 0 if it never expires. */
   readonly expireAtMs: number;
 }
 
-/** Returns the last value of each key that the mutations change, and null for a deleted one. */
+/**
+ * Returns the final value of each key that the mutations change, with null for a deleted key.
+ * Returns the reason instead if the write must be refused. The store itself is not changed.
+ */
 export function effectOf(
   mutations: readonly KeyMutation[],
   { records, revision }: ModelSnapshot,
@@ -63,6 +69,7 @@ export function effectOf(
 
 const U64_END = 1n << 64n;
 
+/** Returns the result of `sum`, `min` or `max` on a stored value, or the reason for refusal. */
 function calculate(
   mutation: ArithmeticMutation,
   stored: EncodedValue | null,
@@ -92,6 +99,7 @@ function calculate(
   return "not_an_integer";
 }
 
+/** Applies a mutation's bounds to a sum. A sum outside them is either clamped or refused. */
 function bounded(sum: Numeric, { min, max, clamps }: ArithmeticMutation): Numeric | RefusalReason {
   const [least, most] = [min && decodeNumeric(min), max && decodeNumeric(max)];
   let result = sum;

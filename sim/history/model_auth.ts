@@ -1,4 +1,6 @@
-// The settings, roles and tokens of the reference store, and what they allow.
+// Access control in the model store (`model_store.ts`), the simple second implementation that the
+// real store is compared with. `ModelAuth` keeps the settings, roles and tokens. `Grants` decides
+// whether a token's roles permit a command.
 
 import {
   type AuthChange,
@@ -25,26 +27,26 @@ const ROOT_TOKEN: AuthToken = {
   expiresMs: 0,
 };
 
-/** Returns the keys of a lease. */
+/** Returns the keys that are attached to a lease. */
 type LeaseKeys = (lease: number) => readonly Key[];
 
-/** Settings, roles and tokens. */
+/** The access settings, roles and tokens of the model store. */
 export class ModelAuth {
   /** Whether commands need a token. */
   isEnabled = false;
-  /** Whether the store records authors. */
+  /** Whether the audit is on, so that the store records the author of each change. */
   isAudited = false;
-  /** The roles. */
+  /** The roles, without the built-in root role. */
   roles: readonly AuthRole[] = [];
-  /** The tokens, with those that have expired since the last change. */
+  /** The tokens. An expired token stays in this list until the next call of `apply`. */
   tokens: readonly AuthToken[] = [];
 
-  /** Returns the token that a credential stands for at a date. */
+  /** Returns the token of a credential, or undefined if there is none that is valid at `dateMs`. */
   tokenOf(credential: string, dateMs: number): AuthToken | undefined {
     return [ROOT_TOKEN, ...this.#validAt(dateMs)].find(({ hash }) => hash === credential);
   }
 
-  /** Returns all that the roles of a token allow. */
+  /** Returns the combined permissions of a token's roles. */
   grantsOf({ roles: names }: AuthToken, keysOf: LeaseKeys): Grants {
     return new Grants(
       [ROOT_ROLE, ...this.roles].filter(({ name }) => names.includes(name)),
@@ -91,7 +93,7 @@ export class ModelAuth {
   }
 }
 
-/** The union of some roles. */
+/** The combined permissions of some roles: prefixes to read, prefixes to write, and rights. */
 export class Grants {
   readonly #read: readonly Key[];
   readonly #write: readonly Key[];
@@ -99,7 +101,9 @@ export class Grants {
   readonly #keysOf: LeaseKeys;
   readonly #leases = new Map<number, boolean>();
 
-  /** Joins the roles for one command. */
+  /**
+   * Combines the roles. Use an instance for one command only, since it caches decisions on leases.
+   */
   constructor(roles: readonly AuthRole[], keysOf: LeaseKeys) {
     this.#read = roles.flatMap(({ read }) => read);
     this.#write = roles.flatMap(({ write }) => write);
@@ -107,7 +111,7 @@ export class Grants {
     this.#keysOf = keysOf;
   }
 
-  /** Whether the roles allow a command, whichever branch it takes. */
+  /** Whether the roles permit a command. Both branches of a transaction must be permitted. */
   allow(command: Exclude<Command, LeaderCommand>): boolean {
     switch (command.kind) {
       case "open_session":
@@ -127,7 +131,7 @@ export class Grants {
       case "commit":
         return this.#allowOperation(command);
       case "etcd_txn":
-        // One that names no key takes the right to write some key.
+        // A transaction that names no key requires permission to write at least one prefix.
         return this.#allowOperation({ ...command, kind: "commit" }) &&
           (namesKey(command) || this.#write.length > 0);
       case "atomic_write": {
@@ -153,6 +157,9 @@ export class Grants {
       (lease === 0 || this.#allowLease(lease));
   }
 
+  /**
+   * Whether the roles may write at least one prefix, and every key that is attached to the lease.
+   */
   #allowLease(lease: number): boolean {
     const isAllowed = this.#leases.get(lease) ??
       (this.#write.length > 0 && this.#keysOf(lease).every((key) => covers(this.#write, { key })));
@@ -166,10 +173,11 @@ function namesKey({ compares, operations, otherwise }: EtcdTxn): boolean {
     [...operations, ...otherwise].some((each) => each.kind !== "commit" || namesKey(each));
 }
 
-/** Whether a key, or each key of a range, has one of the prefixes. */
+/** Whether the key, or every possible key in the range, begins with one of the prefixes. */
 function covers(prefixes: readonly Key[], target: { readonly key: Key } | KeyRange): boolean {
   if ("key" in target) return prefixes.some((prefix) => target.key.startsWith(prefix));
-  // A gap begins at the start of the range or at the end of a prefix.
+  // An uncovered part of the range can begin only at the start of the range or where a prefix ends,
+  // so it is enough to test those keys.
   const ends = prefixes.map(prefixEnd).filter((end) => end !== null);
   return [target.start, ...ends.filter((end) => isWithin(target, end))]
     .every((key) => covers(prefixes, { key }));

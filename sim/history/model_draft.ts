@@ -1,4 +1,12 @@
-// An unfinished commit of the reference store: its writes, on top of the present state.
+// Executes one transaction (a `commit` command) for the model store, the simple second
+// implementation that the real store is compared with.
+//
+// The writes go into a draft on top of the store's state, so later operations of the transaction
+// see earlier ones. `model_store.ts` adopts the draft unless the transaction is refused, so a
+// refused transaction changes nothing. The draft enforces the size limits of a transaction and of a
+// lease.
+//
+// "Log time" is the time that `model_clock.ts` derives from the timestamps of the entries.
 
 import { LIMITS } from "@raftkv/core";
 import {
@@ -23,25 +31,27 @@ import {
 import { isRelated, textOf } from "./key_model.ts";
 import { isOneKey, isWithin } from "./kv_operation.ts";
 
-/** A lease in force. */
+/** A lease that has not ended. The model store represents a key's deadline as a lease too. */
 export interface ReferenceLease {
-  /** Its id. */
+  /** The id of the lease. */
   readonly id: number;
   /** Time to live from its grant or last renewal, in milliseconds. */
   readonly ttlMs: number;
-  /** When it ends, in the time of the log. */
+  /** The log time at which the lease expires. For a deadline, it is a date instead. */
   readonly expiresMs: number;
-  /** Index of its grant or last renewal in the log. */
+  /** The log index of the lease's grant or last renewal. */
   readonly sinceIndex: number;
-  /** Whether it was made for one key alone. */
+  /**
+   * Whether the lease was created for one key with a time to live. No other key may attach to it.
+   */
   readonly isPrivate: boolean;
-  /** The revision that wrote its key, if it is a deadline. `expiresMs` is then a date. */
+  /** The revision that wrote the key. It is present only if the lease represents a deadline. */
   readonly deadlineRevision?: number;
-  /** Its id for etcd's clients, if that differs. */
+  /** The id that etcd's clients use for the lease, if that differs from `id`. */
   readonly alias?: bigint | undefined;
 }
 
-/** Returns the fields by which a record names its lease. */
+/** Returns the fields `lease` and `leaseAlias` for a record. Lease 0 means that it has no lease. */
 export function leaseFieldsOf(
   { leases }: ModelSnapshot,
   lease: number = 0,
@@ -50,34 +60,34 @@ export function leaseFieldsOf(
   return lease === 0 ? {} : leaseAlias === undefined ? { lease } : { lease, leaseAlias };
 }
 
-/** State that a commit finds. */
+/** The state of the model store before a transaction. */
 export interface ModelSnapshot {
-  /** The revision before it. */
+  /** The store's revision before the transaction. */
   readonly revision: number;
-  /** Index of the commit in the log. */
+  /** The log index of the transaction. */
   readonly index: number;
-  /** The time of the log, in milliseconds. */
+  /** The log time, in milliseconds. */
   readonly nowMs: number;
-  /** The highest id that the store itself gave to a lease. */
+  /** The highest lease id that the store has assigned. Ids that clients chose do not count. */
   readonly leaseLast: number;
-  /** Values by key. */
+  /** The current record of each key. */
   readonly records: ReadonlyMap<Key, KvRecord>;
-  /** The leases in force. */
+  /** The leases that have not ended, by id. */
   readonly leases: ReadonlyMap<number, ReferenceLease>;
-  /** Returns the keys of a lease. */
+  /** Returns the keys that are attached to a lease. */
   keysOf(lease: number): readonly Key[];
 }
 
-/** The changes of one commit. */
+/** The changes of one transaction, which the store has not adopted yet. */
 export class ReferenceDraft {
-  /** New value: null for a deletion. */
+  /** The new record of each changed key; null for a deleted key. */
   readonly written: Map<Key, KvRecord | null> = new Map();
-  /** The leases made for single keys. */
+  /** The leases that the transaction has created for puts with a time to live. */
   readonly granted: ReferenceLease[] = [];
-  /** The highest id that the store gave to a lease. */
+  /** The highest lease id that the store has assigned, including the ids in `granted`. */
   leaseLast: number;
   readonly #store: ModelSnapshot;
-  /** The amounts that count against the limits of a commit. */
+  /** The amounts that count against the limits of a transaction. */
   readonly #used = {
     answerBytes: 0,
     answerRecords: 0,
@@ -86,16 +96,22 @@ export class ReferenceDraft {
     deletedKeys: 0,
     deletedKeyBytes: 0,
   };
-  /** The keys of each lease that the commit adds to. One that leaves it meanwhile still counts. */
+  /**
+   * The number and total size of the keys of each lease to which the transaction attaches a key. A
+   * key still counts if the transaction detaches it.
+   */
   readonly #attached = new Map<number, { keys: number; bytes: number }>();
 
-  /** Begins without changes. */
+  /** Creates an empty draft on top of `store`. */
   constructor(store: ModelSnapshot) {
     this.#store = store;
     this.leaseLast = store.leaseLast;
   }
 
-  /** Carries out the branch that the conditions choose, or says why that cannot be. */
+  /**
+   * Evaluates the comparisons, and executes the chosen branch. Returns the results, or the reason
+   * for refusing the transaction. After a refusal, the caller must discard the draft.
+   */
   carryOut(
     { compares = [], operations, otherwise = [] }: TxnRequest,
   ): NestedResult | RefusalReason {
@@ -195,7 +211,8 @@ export class ReferenceDraft {
     this.#attached.set(lease, size);
     size.keys += added.length;
     size.bytes += keyBytesOf(added);
-    // The size counts only where keys of a transaction could reach it.
+    // The limit on bytes applies only if this many keys, at the greatest length that a transaction
+    // allows, could exceed it.
     const isShort = size.keys * LIMITS.keyBytesMax <= LIMITS.leaseKeyBytesMax;
     return size.keys <= LIMITS.leaseKeysMax && (isShort || size.bytes <= LIMITS.leaseKeyBytesMax);
   }
@@ -259,6 +276,7 @@ export class ReferenceDraft {
       .filter((record) => record !== null);
   }
 
+  /** Counts a record against the limits of the response, and returns it. */
   #shown(record: KvRecord | null): KvRecord | null {
     if (record === null) return null;
     this.#used.answerRecords++;
@@ -297,7 +315,7 @@ function isTrueOf(record: KvRecord | null, compare: Compare): boolean {
   }
 }
 
-/** Returns the size of all keys together. */
+/** Returns the total size of the keys, in bytes. */
 export function keyBytesOf(keys: readonly Key[]): number {
   return keys.reduce((sum, key) => sum + key.length, 0);
 }

@@ -1,5 +1,12 @@
-// A transaction by etcd's rules in the reference store. It knows the limit of the response, and none of
-// those that take a hundred thousand keys.
+// Executes one transaction of the etcd API for the model store, the simple second implementation
+// that the real store is compared with. The writes go into a draft, which `model_store.ts` adopts
+// unless the transaction is refused.
+//
+// Unlike the native transactions in `model_draft.ts`, all comparisons see the state before the
+// transaction, even nested ones. The chosen puts and reads are validated before any is executed.
+//
+// The model enforces the limit on the size of the response. It omits the limits that take a hundred
+// thousand keys to reach.
 
 import {
   ETCD_LIMITS,
@@ -19,27 +26,30 @@ import { isRelated, textOf } from "./key_model.ts";
 import { isWithin } from "./kv_operation.ts";
 import { leaseFieldsOf, type ModelSnapshot } from "./model_draft.ts";
 
-/** The state that a transaction finds. */
+/** The state of the model store before an etcd transaction. */
 export interface EtcdSnapshot extends ModelSnapshot {
   /** The first revision that etcd's clients may read. */
   readonly etcdCompactRevision: number;
-  /** Returns the values of a range before the transaction, or at an earlier revision. */
+  /** Returns the records of a range at `revision`. Default: the revision before the transaction. */
   range(range: KeyRange, revision?: number): KvRecord[];
 }
 
-/** The changes of one transaction. */
+/** The changes of one etcd transaction, which the store has not adopted yet. */
 export class EtcdDraft {
-  /** New value: null for a deletion. */
+  /** The new record of each changed key; null for a deleted key. */
   readonly written: Map<Key, KvRecord | null> = new Map();
   readonly #store: EtcdSnapshot;
   #responseBytes = 0;
 
-  /** Begins without changes. */
+  /** Creates an empty draft on top of `store`. */
   constructor(store: EtcdSnapshot) {
     this.#store = store;
   }
 
-  /** Executes the branches that the comparisons choose, or says why that cannot be. */
+  /**
+   * Executes the branches that the comparisons choose. Returns the results, or the reason for
+   * refusing the transaction. After a refusal, the caller must discard the draft.
+   */
   execute(txn: EtcdTxn): NestedResult | RefusalReason {
     const chosen = this.#chosen(txn);
     const [refusal] = [
@@ -58,6 +68,7 @@ export class EtcdDraft {
     });
   }
 
+  /** Returns the operations that will run, with nested transactions flattened. */
   #chosen(txn: EtcdTxn): EtcdOperation[] {
     return (this.#holds(txn) ? txn.operations : txn.otherwise)
       .flatMap((each) => each.kind === "commit" ? this.#chosen(each) : [each]);
@@ -127,6 +138,7 @@ export class EtcdDraft {
     return { ...result, records: this.#shown(records), more: passed.length > limit };
   }
 
+  /** Returns the records of a range, including the changes that the transaction has made so far. */
   #present(range: KeyRange): KvRecord[] {
     return [...new Map([...this.#store.records, ...this.written]).values()]
       .filter((record) => record !== null)
@@ -134,6 +146,7 @@ export class EtcdDraft {
       .sort((a, b) => a.key < b.key ? -1 : 1);
   }
 
+  /** Counts records against the limit of the response, and returns them. */
   #shown(records: KvRecord[]): KvRecord[] {
     for (const { key, value } of records) {
       this.#responseBytes += ETCD_LIMITS.recordBytes + key.length + value.length;

@@ -1,37 +1,44 @@
-// The results of the reference store: those of commands, and its records of changes and expiries.
+// Types and helpers for the output of the model store (`model_store.ts`). The helpers build the
+// results of commands. The types describe the changes and lease expiries that the model store
+// records, which `watch.ts` and `leases.ts` use for their checks.
 
 import type { CommandResult, Key, KvRecord, RefusalReason } from "@raftkv/core/kv";
 
-/** Change of one key by one revision. */
+/** The change of one key in one revision. */
 export interface ReferenceChange {
-  /** Key. */
+  /** The key. */
   readonly key: Key;
-  /** New value; null if the key was deleted. */
+  /** The new record; null if the key was deleted. */
   readonly record: KvRecord | null;
-  /** Value before; null if there was none. */
+  /** The previous record; null if the key did not exist. */
   readonly before: KvRecord | null;
 }
 
-/** A lease that the time of the log ended. */
+/**
+ * A lease that expired by log time, which `model_clock.ts` derives from the entries' timestamps.
+ */
 export interface ReferenceExpiry {
-  /** Lease. */
+  /** The id of the lease. */
   readonly lease: number;
-  /** The entry whose time did it. */
+  /** The log index of the entry at which the lease expired. */
   readonly index: number;
-  /** Remaining time by then, at most 0. */
+  /** The time that the lease had left at that entry, in milliseconds. It is 0 or negative. */
   readonly leftMs: number;
   /** Time to live from its grant or last renewal, in milliseconds. */
   readonly ttlMs: number;
-  /** Index of that in the log. */
+  /** The log index of the lease's grant or last renewal. */
   readonly sinceIndex: number;
 }
 
-/** Returns the result of a command that has no effect. */
+/** Returns the result of a command that the store refuses. */
 export function refusedFor(reason: RefusalReason): CommandResult {
   return { kind: "refused", reason };
 }
 
-/** Returns the result of a compaction in a store whose readable revisions are the given ones. */
+/**
+ * Returns the result of a compaction to `target`. The store can read the revisions from `first` to
+ * `last`, and refuses a target that is at most `first` or greater than `last`.
+ */
 export function compactionOf(
   target: number,
   [first, revision]: readonly [first: number, last: number],

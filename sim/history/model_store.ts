@@ -1,10 +1,18 @@
-// The store as its documents describe it, without any of what makes the real one fast: a map of
-// records, and lists of what each revision changed. It shares no code with the real one but the
-// names of things, so that the two can be held against each other. The simulator, the tests of the
-// state machine and those of the HTTP API all compare with it.
+// The model store: a second, simple implementation of the key-value state machine. It follows the
+// documentation, and has none of the real store's optimizations: it keeps a map of records, and a
+// list of the changes of each revision. Names in this folder call it "model" or "reference".
 //
-// It knows the limits of one command and of one lease. It does not know those of the tables of kept
-// replies, roles and tokens: histories that fill them are not for it.
+// The simulator (through `replay.ts`) and the tests of the state machine and of the HTTP API give
+// the same commands to both stores, and compare the results. The two share types, constants and
+// small helpers but no logic of the state machine, so that a bug in one shows as a difference.
+//
+// Keys expire in two ways. A lease expires by log time, which `model_clock.ts` derives from the
+// timestamps of the entries. A deadline is an absolute date, which an atomic write of Deno KV sets
+// and a `set_time` command enforces. The model keeps each deadline as a lease with a
+// `deadlineRevision`.
+//
+// The model enforces the limits of one command and of one lease. It omits the limits on the numbers
+// of cached responses, roles and tokens, so do not use it for a history that reaches those.
 
 import { LIMITS, unreachable } from "@raftkv/core";
 import {
@@ -43,41 +51,47 @@ import {
 import { ReferenceMemory } from "./reference_memory.ts";
 import { isRelated } from "./key_model.ts";
 
-/** The number of expired leases and keys after which an entry leaves the rest to the next. */
+/** Once an entry has expired this many leases and keys, it leaves the rest to later entries. */
 const EXPIRED_MAX = 1_024;
 
-/** An entry of the log. Its result, if known, tells which sessions a full store has dropped. */
+/**
+ * An entry for the model to apply. `result` is the real store's result, if known. The model uses it
+ * only to learn that the real store has evicted a session for lack of memory.
+ */
 type ModelEntry =
   & Pick<JournalEntry, "index" | "term" | "timeMs" | "caller" | "command">
   & Partial<Pick<JournalEntry, "result">>;
 
-/** The store, entry by entry. */
+/** The model store. Call `apply` with each entry, in log order. */
 export class ModelStore {
   /** The store's revision. */
   revision = 1;
-  /** The first revision that is readable; 0 for all. */
+  /** The oldest revision that can still be read; 0 if nothing was compacted. */
   compactRevision = 0;
-  /** The entry that was carried out last. */
+  /** The log index of the last applied entry. */
   index = 0;
-  /** The highest id that the store itself gave to a lease. */
+  /** The highest lease id that the store has assigned. Ids that clients chose do not count. */
   leaseLast = 0;
-  /** Values by key. */
+  /** The current record of each key. */
   readonly records: Map<Key, KvRecord> = new Map();
-  /** The leases in force. */
+  /** The leases and deadlines that have not ended, by id. */
   readonly leases: Map<number, ReferenceLease> = new Map();
-  /** Changes of each revision, in the order of the keys. */
+  /** The changes of each revision, sorted by key. A compaction does not remove them. */
   readonly changes: Map<number, readonly ReferenceChange[]> = new Map();
-  /** The leases that ran out. */
+  /** The leases that have expired so far. */
   readonly expiries: ReferenceExpiry[] = [];
   /** Settings, roles and tokens. */
   readonly auth: ModelAuth = new ModelAuth();
-  /** The author of each key that was written under the audit. */
+  /** The author of the last write of each key that was written while the audit was on. */
   readonly authors: Map<Key, Author> = new Map();
   /** The audit's record of the last entry; null if it made none. */
   audit: AuditRecord | null = null;
-  /** The time of the log, and the date. */
+  /** The log time and the date. */
   readonly clock: ModelClock = new ModelClock();
-  /** The deadlines that passed, one for each revision, and the entries at which they did. */
+  /**
+   * The deadlines that have passed, each with the index of the entry at which it passed. Keys that
+   * expired together in one revision have one item.
+   */
   readonly passedDeadlines: (ReferenceLease & { readonly index: number })[] = [];
   readonly #versions = new Map<Key, { readonly revision: number; record: KvRecord | null }[]>();
   readonly #memory = new ReferenceMemory();
@@ -93,17 +107,23 @@ export class ModelStore {
     return this.#version >= STATE_VERSIONS.deadlines;
   }
 
-  /** The time of the log, in milliseconds. */
+  /** The log time, in milliseconds. */
   get nowMs(): number {
     return this.clock.nowMs;
   }
 
-  /** The date by which tokens expire. With deadlines, none does until a quorum has told the date. */
+  /**
+   * The date against which the expiry of tokens is tested. From the state version with deadlines
+   * on, no token expires until the log has contained a date from a quorum.
+   */
   get #tokenDateMs(): number {
     return this.#hasDeadlines && !this.clock.isSet ? 0 : this.clock.dateMs;
   }
 
-  /** Carries out an entry. */
+  /**
+   * Applies an entry, and returns the result of its command. The model first advances its clock and
+   * expires leases, then checks the caller's permissions, and then executes the command.
+   */
   apply(entry: ModelEntry): CommandResult {
     const { index, term, timeMs, command, caller = ANONYMOUS } = entry;
     const { auth, revision: first } = this;
@@ -121,24 +141,26 @@ export class ModelStore {
     return result;
   }
 
-  /** Carries out a command as the next entry of a log with one term, `passedMs` after the last. */
+  /**
+   * Applies a command as the next entry of a log with one term, `passedMs` after the last entry.
+   */
   applyNext(command: Command, passedMs = 0): CommandResult {
     return this.apply({ index: this.index + 1, term: 1, timeMs: this.nowMs + passedMs, command });
   }
 
-  /** Returns the keys of a lease. */
+  /** Returns the keys that are attached to a lease. */
   keysOf(id: number): Key[] {
     const keys: Key[] = [];
     for (const { key, lease } of this.records.values()) if (lease === id) keys.push(key);
     return keys;
   }
 
-  /** Returns the value of `key` at a revision, compacted or not. */
+  /** Returns the record of `key` at a revision, even at a compacted one; null if there was none. */
   get(key: Key, revision: number = this.revision): KvRecord | null {
     return this.#versions.get(key)?.findLast((each) => each.revision <= revision)?.record ?? null;
   }
 
-  /** Returns the values of a range at a revision, in the order of the keys. */
+  /** Returns the records of a range at a revision, sorted by key. */
   range(range: KeyRange, revision: number = this.revision): KvRecord[] {
     return [...this.#versions.keys()]
       .filter((key) => isWithin(range, key))
@@ -159,7 +181,10 @@ export class ModelStore {
     }
   }
 
-  /** Deletes the keys whose deadline has passed. Those of one write and one deadline go together. */
+  /**
+   * Deletes the keys whose deadline is at or before `timeMs`, and that were written at or before
+   * `revision`. Keys of one write with the same deadline are deleted in one revision.
+   */
   #passDeadlines({ timeMs, revision }: SetTimeCommand): void {
     const due = [...this.leases.values()]
       .filter((lease) =>
@@ -183,7 +208,10 @@ export class ModelStore {
     return grants.allow(command) ? null : refusedFor("permission_denied");
   }
 
-  /** Records the changes after revision `first`. Those up to `expired` are of keys that expired. */
+  /**
+   * Updates `authors`, and returns the audit record of the revisions after `first`. A deletion in a
+   * revision up to `expired` counts as an expiry, and a later one as the work of the command.
+   */
   #record(
     author: Author,
     { first, expired }: { readonly first: number; readonly expired: number },
@@ -199,6 +227,7 @@ export class ModelStore {
     return { author, changed };
   }
 
+  /** Executes a command, unless its session or idempotency key shows that it is a retry. */
   #executeOnce({ command, result }: ModelEntry, credential: string): CommandResult {
     const once = "once" in command ? command.once : undefined;
     if (once === undefined) return this.#execute(command);
@@ -208,7 +237,8 @@ export class ModelStore {
     if (isDropped && "session" in once && this.#memory.mayHaveDropped) return result;
     if (earlier !== null) return earlier;
     const answer = this.#execute(command);
-    // The past does not come back: a repetition is refused again. All other answers stand.
+    // A `compacted` refusal is not cached: compaction is permanent, so a retry is refused again
+    // anyway. Every other result is cached.
     const isLasting = answer.kind !== "refused" || answer.reason !== "compacted";
     if (isLasting) this.#memory.remember(once, { ...request, answer });
     return answer;
@@ -288,7 +318,7 @@ export class ModelStore {
       if (target > this.revision) this.revision = this.compactRevision = target;
       return { kind: "compacted", compactRevision: this.compactRevision, revision: this.revision };
     }
-    // etcd compacts a new store to revision 0, too.
+    // etcd accepts a compaction to revision 0 in a store that was never compacted, hence the -1.
     const result = compactionOf(target, [this.etcdCompactRevision || -1, this.revision]);
     if (result.kind === "compacted") {
       [this.compactRevision, this.#etcdCompaction] = [Math.max(0, target - 1), target];
@@ -296,6 +326,7 @@ export class ModelStore {
     return result;
   }
 
+  /** Executes an atomic write of Deno KV. If one of its checks fails, it creates no revision. */
   #write({ checks, mutations }: AtomicWriteRequest): CommandResult {
     const results = checks.map(({ key, relation, revision }) => {
       const succeeded = isRelated(this.records.get(key)?.modRevision ?? 0, relation, revision);
@@ -322,7 +353,7 @@ export class ModelStore {
     return { kind: "committed", revision: this.revision, succeeded: true, results: [] };
   }
 
-  /** Takes the next revision for some changes. */
+  /** Commits the writes of a transaction as the next revision. */
   #settle(written: ReadonlyMap<Key, KvRecord | null>): void {
     this.revision++;
     const left = [...written].map(([key, record]) => {
@@ -331,12 +362,12 @@ export class ModelStore {
     });
     this.#change(written);
     for (const id of left) {
-      // A lease that was made for one key goes with it.
+      // A lease that was created for one key ends when that key is deleted or changes its lease.
       if (id !== undefined && this.leases.get(id)?.isPrivate === true) this.leases.delete(id);
     }
   }
 
-  /** Makes changes the present revision's. */
+  /** Stores the writes under the current revision, which the caller has already incremented. */
   #change(written: ReadonlyMap<Key, KvRecord | null>): void {
     const changes: ReferenceChange[] = [];
     for (const key of [...written.keys()].sort()) {
@@ -384,7 +415,10 @@ export class ModelStore {
     return { kind: "lease_renewed", lease, ttlMs, revision: this.revision };
   }
 
-  /** Ends leases and their keys, at one revision if there are any. */
+  /**
+   * Ends leases, and deletes their keys in one new revision. Leases without keys create no
+   * revision. Returns the number of deleted keys.
+   */
   #endLeases(ids: readonly number[]): number {
     const keys = ids.flatMap((id) => this.keysOf(id));
     for (const id of ids) this.leases.delete(id);

@@ -1,40 +1,43 @@
-// The requests of clients: one operation for each, from the moment it was made to the moment its
-// answer came, if one came.
+// The building blocks of a history, which is a list of operations. An operation is one request of
+// one client, from the moment it was sent to the moment its response came, if one came.
+//
+// `recorder.ts` creates operations, and the checks in this folder read them. The types are generic,
+// and `kv_operation.ts` specializes them for the key-value store.
 
 /** A moment in a history. */
 export interface Moment {
-  /** Its place among all moments of the history: what has the smaller number came first. */
+  /** The position among all moments of the history. A smaller number means an earlier moment. */
   readonly order: number;
-  /** When it was, in milliseconds, for people to read; nothing is concluded from it. */
+  /** The time in milliseconds. It is only for display, and no check depends on it. */
   readonly timeMs: number;
 }
 
-/** End of a request, as far as its client knows. */
+/** The outcome of a request, as far as its client knows. */
 export type Outcome<Answer> =
   | {
-    /** It took effect between its two moments, and this came of it. */
+    /** The client received a response. The request took effect between its start and its end. */
     readonly kind: "answered";
-    /** Result. */
+    /** The response. */
     readonly answer: Answer;
   }
-  /** It certainly took no effect, and never will. */
+  /** The request certainly had no effect, and never will have one. */
   | { readonly kind: "failed" }
-  /** It may have taken effect once, at any time since it was made, or may do so yet, or never. */
+  /** The request may take effect once, at any time after it was sent, or never. */
   | { readonly kind: "unknown" };
 
 /** One request of one client. */
 export interface Operation<Request, Answer> {
-  /** Its number, different from those of all others in its history. */
+  /** The id of the operation, which is unique in its history. */
   readonly id: number;
-  /** Client. */
+  /** The name of the client. */
   readonly client: string;
-  /** Request. */
+  /** The request. */
   readonly request: Request;
-  /** When it was made. */
+  /** The moment at which the client sent the request. */
   readonly invoked: Moment;
-  /** When the client learned of its end or gave up; null if it still waits. */
+  /** The moment at which the client learned the outcome or gave up; null if it is still waiting. */
   readonly ended: Moment | null;
-  /** End. */
+  /** The outcome. */
   readonly outcome: Outcome<Answer>;
 }
 
@@ -43,12 +46,15 @@ export function answerOf<Answer>({ outcome }: Operation<unknown, Answer>): Answe
   return outcome.kind === "answered" ? outcome.answer : null;
 }
 
-/** The last moment at which it can have taken effect, as a place in the order of moments. */
+/**
+ * Returns the `order` of the moment at which an operation's response arrived, which is the latest
+ * moment at which it can have taken effect. Returns Infinity if it got no response.
+ */
 export function endOrderOf({ outcome, ended }: Operation<unknown, unknown>): number {
   return outcome.kind === "answered" && ended !== null ? ended.order : Infinity;
 }
 
-/** Whether one was over before the other began. */
+/** Whether `first` was answered before `second` began. */
 export function precedes(
   first: Operation<unknown, unknown>,
   second: Operation<unknown, unknown>,

@@ -1,13 +1,14 @@
-// Splits a history by key. The history is linearizable only if the part of each key is. Searching
-// the parts one by one keeps the search short.
+// Splits a history into one smaller history for each key. The whole is linearizable only if each
+// part is. `check_history.ts` searches the parts one by one, which is far faster than one search of
+// the whole.
 //
-// The parts leave these out:
+// The parts leave out:
 //
-// - Stale reads, reads of the past, and conditions on revisions and leases. A single key cannot
-//   explain them.
-// - Keys with leases, because no client requests their expiry.
-// - Keys of atomic writes, whose responses show no values, and keys of etcd's transactions. The
-//   replay of the log checks them.
+// - Stale reads, reads at a past revision, and comparisons of revisions and leases. The state of a
+//   single key cannot explain their results.
+// - Keys with leases, because their expiry is not an operation of any client.
+// - Keys that atomic writes of Deno KV change, because those responses contain no values, and keys
+//   that etcd transactions change. `replay.ts` checks these keys.
 
 import type {
   Compare,
@@ -21,7 +22,7 @@ import type { KeyChange, KeyOperation, KeyRequest, KeyResponse, KeyStep } from "
 import { isOneKey, isWithin, type KvOperation, type ReadRequest } from "./kv_operation.ts";
 import type { Outcome } from "./operation.ts";
 
-/** The part of each key that no lease ever held and no atomic write changed. */
+/** Returns the operations on each key, except for the keys that the top of this file lists. */
 export function partitionByKey(history: readonly KvOperation[]): ReadonlyMap<Key, KeyOperation[]> {
   const named = new Set<Key>();
   const exempt = new Set<Key>();
@@ -49,7 +50,10 @@ export function partitionByKey(history: readonly KvOperation[]): ReadonlyMap<Key
   return parts;
 }
 
-/** Notes the keys that a transaction by etcd's rules may change. Its ranges are prefixes. */
+/**
+ * Adds the keys that an etcd transaction may change to `keys` and `prefixes`. It assumes that each
+ * deleted range is one key or a prefix.
+ */
 function noteWrites(txn: EtcdTxn, keys: Set<Key>, prefixes: Set<Key>): void {
   for (const step of [...txn.operations, ...txn.otherwise]) {
     if (step.kind === "commit") noteWrites(step, keys, prefixes);
@@ -95,7 +99,7 @@ function partOf(operation: KvOperation, key: Key): KeyOperation | null {
   }
   if (outcome.answer.kind !== "applied") return null;
   const { result } = outcome.answer;
-  // What was refused has not happened.
+  // A refused transaction had no effect.
   if (result.kind !== "committed") return null;
   return {
     ...operation,
@@ -114,7 +118,7 @@ function partOfRead(
   if (!request.isLinearizable || request.revision !== null) return null;
   const { records } = outcome.answer;
   const record = records.find((each) => each.key === key) ?? null;
-  // A page that is full says nothing of what lies behind it.
+  // A read that has reached its limit says nothing about the keys after its last record.
   const isShown = record !== null || records.length < request.limit ||
     (records.at(-1)?.key ?? "") > key;
   if (!isShown) return null;
@@ -126,7 +130,7 @@ function partOfRead(
   return { ...operation, request: unconditional([step]), outcome: SUCCEEDED };
 }
 
-/** Returns the part of a commit, or of one within it, that concerns a key. */
+/** Returns the part of a transaction, or of a nested transaction, that concerns `key`. */
 function requestOf(
   branches: TxnRequest,
   answer: (KeyResponse & { readonly results: readonly OperationResult[] }) | null,

@@ -1,8 +1,10 @@
 // I23: The order of the log and of revisions follows real time. An operation that ended before
 // another began comes first, whichever keys the two concern.
 //
-// I24, I25: A linearizable read sees every revision that was seen before it began. I25 is the same
-// rule for a read under a leader's lease.
+// I24, I25: A linearizable read returns a revision at least as high as any that a client had seen
+// before the read began. I25 is this rule for a read that a leader serves under its lease.
+//
+// `check_history.ts` runs this check. It needs only the responses and watch events, not the log.
 //
 // A violation:
 // 1. A is deposed without knowing it, and its successor acknowledges a write at revision 8.
@@ -11,25 +13,26 @@
 //
 // Exceptions:
 // - A read that is not linearizable may return any revision.
-// - An atomic write whose check fails takes no new revision, and a transaction of etcd need not
-//   take one. Both may return the highest revision that was seen.
+// - An atomic write whose check fails creates no revision, and an etcd transaction need not create
+//   one. Both may return a revision equal to the highest one that was seen.
 
 import { describeOperation } from "./describe.ts";
 import { type Finding, HISTORY_RULES } from "./finding.ts";
 import { type KvOperation, revisionOf } from "./kv_operation.ts";
 import type { Moment } from "./operation.ts";
 
-/** A revision that was seen by other means than an operation. */
+/** A revision that a client saw outside of a response, such as in a watch event. */
 export interface ObservedRevision {
-  /** When. */
+  /** The moment at which the client saw the revision. */
   readonly at: Moment;
-  /** Revision. */
+  /** The revision. */
   readonly revision: number;
 }
 
+/** The highest log index or revision that any client has seen so far. */
 interface Floor {
   readonly value: number;
-  /** The operation that showed the value, or null if none did. */
+  /** The operation whose response contained the value, or null if the value came from elsewhere. */
   readonly by: KvOperation | null;
 }
 
@@ -87,7 +90,7 @@ function checkRevision(operation: KvOperation, floor: Floor): Finding[] {
     const rule = answer.proof === "lease" ? HISTORY_RULES.freshByLease : HISTORY_RULES.fresh;
     return [findingOf(rule, operation, { floor, what })];
   }
-  // An atomic write whose check fails takes no revision, nor may a transaction by etcd's rules.
+  // A failed atomic write creates no revision, and an etcd transaction need not create one.
   const isNew = answer.result.kind === "committed" && request.kind !== "etcd_txn" &&
     (answer.result.succeeded || request.kind !== "atomic_write");
   if (isNew ? revision > floor.value : revision >= floor.value) return [];

@@ -1,8 +1,10 @@
-// Writes a history down while it happens.
+// Records a history while it happens. Clients report the start and the end of each request, and the
+// recorder numbers these moments in order. The simulator's clients share one recorder, whose
+// operations go to `checkHistory` at the end of the run.
 
 import type { Moment, Operation, Outcome } from "./operation.ts";
 
-/** An operation without an end. */
+/** An operation whose end and outcome can still be filled in. */
 interface Draft<Request, Answer> {
   readonly id: number;
   readonly client: string;
@@ -19,20 +21,20 @@ export class HistoryRecorder<Request, Answer> {
   #moments = 0;
 
   /**
-   * Begins with nothing.
+   * Creates an empty history.
    *
-   * @param nowMs The time that is written beside each moment.
+   * @param nowMs Returns the time to record with each moment, in milliseconds.
    */
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs;
   }
 
-  /** Everything so far; what has not ended is of unknown outcome. */
+  /** All operations so far. One that has not ended has the outcome `unknown`. */
   get operations(): readonly Operation<Request, Answer>[] {
     return this.#operations;
   }
 
-  /** A client makes a request. Returns the number of the operation. */
+  /** Records that a client sends a request. Returns the id of the new operation. */
   invoke(client: string, request: Request): number {
     const id = this.#operations.length;
     const outcome = { kind: "unknown" } as const;
@@ -41,7 +43,7 @@ export class HistoryRecorder<Request, Answer> {
   }
 
   /**
-   * A request has ended. Its first end counts.
+   * Records the outcome of an operation. Further calls for the same operation are ignored.
    *
    * @throws {RangeError} if there is no such operation
    */
@@ -53,7 +55,9 @@ export class HistoryRecorder<Request, Answer> {
     draft.outcome = outcome;
   }
 
-  /** The next moment, for what is not an operation but must be put in order with them. */
+  /**
+   * Returns a new moment. Use it to order other events, such as watch messages, among operations.
+   */
   moment(): Moment {
     return { order: ++this.#moments, timeMs: this.#nowMs() };
   }

@@ -1,4 +1,6 @@
-// The memory of the reference store for named requests: each with its first answer.
+// The cache of responses with which the model store (`model_store.ts`) executes a retried command
+// only once. A client identifies a command by a session and a sequence number, or by an idempotency
+// key. The cache keeps the first response under that identity, and replays it for each retry.
 
 import { LIMITS } from "@raftkv/core";
 import {
@@ -24,23 +26,29 @@ interface ReferenceSession {
   readonly answers: Map<number, CachedWrite>;
 }
 
-/** More bytes than the real store counts for a session, and for a reply beside its content. */
+/**
+ * Upper bounds of the bytes that the real store counts for a session, and for a cached response in
+ * addition to its encoded result.
+ */
 const OVERHEAD_BYTES = { session: 2_048, reply: 512 };
 
-/** The named requests of a reference store. */
+/** The sessions, idempotency keys and cached responses of the model store. */
 export class ReferenceMemory {
   readonly #sessions = new Map<number, ReferenceSession>();
   readonly #keys = new Map<string, CachedWrite>();
-  /** An upper bound of the memory of all sessions so far. */
+  /** An upper bound of the memory that all sessions have used so far, in bytes. */
   #sessionBytes = 0;
   #quotaBytes = Infinity;
 
-  /** Whether the sessions may have outgrown their part of a quota. The store then drops any of them. */
+  /**
+   * Whether the sessions may have outgrown their share of the smallest quota. The real store may
+   * then have evicted any session, and the model cannot predict which.
+   */
   get mayHaveDropped(): boolean {
     return this.#sessionBytes > this.#quotaBytes / 16;
   }
 
-  /** Notes the quota of a member. */
+  /** Notes a member's quota. Only the smallest quota so far is kept. */
   onQuota(bytes: number): void {
     this.#quotaBytes = Math.min(this.#quotaBytes, bytes);
   }
@@ -51,7 +59,11 @@ export class ReferenceMemory {
     this.#sessions.set(id, { lastUsedMs: nowMs, highest: 0, answers: new Map() });
   }
 
-  /** The answer to a named request that is no new one; null if it is to be carried out. */
+  /**
+   * Returns the cached response if the command is a retry, and null if the command must be
+   * executed. Returns a refusal if its session has expired, or if another command or another caller
+   * has used the same identity.
+   */
   recall(
     once: RequestKey,
     { command, owner, atMs: nowMs }: Omit<CachedWrite, "answer">,
@@ -65,7 +77,7 @@ export class ReferenceMemory {
     return { ...kept.answer, replayed: true } as CommandResult;
   }
 
-  /** Remembers the answer to a request that was carried out. */
+  /** Caches the response to a command that was executed. */
   remember(once: RequestKey, kept: CachedWrite): void {
     if (!("session" in once)) {
       this.#keys.set(once.idempotencyKey, kept);

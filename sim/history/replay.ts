@@ -1,12 +1,18 @@
-// Applies the log again, entry by entry, to a second implementation of the store. Each entry must
-// give the same result and the same audit record (I51). Each read must have returned the contents
-// at its revision (I24). The kind of a differing result decides which invariant is reported: I22,
-// I23, I26, I28, I30, I43 or I52.
+// The real store must behave like the model store, a simple second implementation in
+// `model_store.ts`. `check_history.ts` replays the log on the model store, entry by entry:
+//
+// - Each entry must give the same result in both stores. The kind of difference decides which
+//   invariant is reported: I22, I23, I26, I28, I30, I43 or I52.
+// - Each entry must give the same audit record (I51).
+// - Each read must have returned the records that the model store has at its revision (I24).
 //
 // A violation:
 // 1. A transaction compares a key's version with 2, and the key has version 3.
-// 2. The store runs its writes all the same.
-// 3. The second implementation reports that the comparison fails.
+// 2. The real store runs the transaction's writes anyway.
+// 3. The model store reports that the comparison fails.
+//
+// Exceptions:
+// - The replay stops at the first difference, since the two stores may differ from then on.
 
 import type { CommandResult } from "@raftkv/core/kv";
 import type { LogPlace } from "./causality.ts";
@@ -18,15 +24,15 @@ import { ModelStore } from "./model_store.ts";
 
 /** Result of a replay. */
 export interface Replay {
-  /** The model after the replay, which ends at the first difference. */
+  /** The model store after the replay, which stops at the first difference. */
   readonly store: ModelStore;
-  /** States of the store at each index of the log, up to there. */
+  /** The model store's revisions after each entry before the first difference. */
   readonly places: readonly LogPlace[];
   /** The first difference, if there is one. Later entries are not compared. */
   readonly findings: readonly Finding[];
 }
 
-/** Applies the journal until a result differs. */
+/** Applies the journal to a new model store, until a result or an audit record differs. */
 export function replay(journal: readonly JournalEntry[]): Replay {
   const store = new ModelStore();
   const places: LogPlace[] = [];
@@ -50,7 +56,7 @@ export function replay(journal: readonly JournalEntry[]): Replay {
   return { store, places, findings: [] };
 }
 
-/** Finds reads that did not return the content at their revision. */
+/** Finds reads whose records differ from those of the model store at the same revision. */
 export function checkReads(history: readonly KvOperation[], store: ModelStore): Finding[] {
   const findings: Finding[] = [];
   for (const operation of history) {
@@ -82,7 +88,7 @@ export function checkReads(history: readonly KvOperation[], store: ModelStore): 
 /** The result that the model gives for an entry. */
 interface Expectation {
   readonly expected: CommandResult;
-  /** Whether its time should have ended a lease first. */
+  /** Whether a lease expired in the model store at this entry, before the command ran. */
   readonly expired: boolean;
 }
 
@@ -129,7 +135,8 @@ function wrongAudit(
   { index, command, audit, operation }: JournalEntry,
   store: ModelStore,
 ): Finding {
-  // Other keys than expected may be the right record of a wrong change.
+  // If the keys differ, the audit may have correctly recorded a wrong change. That is reported as
+  // I23 instead of I51.
   const keysOf = (record: typeof audit) => Object.values(record?.changed ?? {}).flat().sort();
   const isOtherChange = audit && store.audit && !isSame(keysOf(audit), keysOf(store.audit));
   return {

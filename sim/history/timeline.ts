@@ -1,11 +1,12 @@
-// A history as a page to look at: one lane for each client, time from left to right, the operations
-// that cannot all be right in red. It needs nothing but itself.
+// Draws a history as a self-contained HTML page, which the simulator attaches to a violation. Each
+// client has a lane, and time runs from left to right. The operations that a finding names are
+// called "accused", and are drawn in red.
 
 import { describeOperation, describeOutcome, describeRequest } from "./describe.ts";
 import type { Finding } from "./finding.ts";
 import type { KvOperation } from "./kv_operation.ts";
 
-/** The page for a history and what is wrong with it. */
+/** Returns the HTML page that shows a history and its findings. */
 export function timelinePage(
   history: readonly KvOperation[],
   findings: readonly Finding[],
@@ -32,7 +33,10 @@ ${lanes.map(([client, operations]) => laneOf(client, { operations, accused, plac
 `;
 }
 
-/** All of a short history; of a long one what overlaps the accused, and some before. */
+/**
+ * Selects the operations to draw. A short history is drawn in full. For a long one, it selects the
+ * accused operations, those that overlap them, and a few earlier ones.
+ */
 function aroundAccused(
   history: readonly KvOperation[],
   accused: ReadonlySet<number>,
@@ -51,7 +55,10 @@ function aroundAccused(
   return history.filter((operation) => kept.has(operation));
 }
 
-/** The column of each moment that is shown: moments far apart in time stand side by side. */
+/**
+ * Assigns a column to each moment, by its `order`. Consecutive moments get adjacent columns,
+ * however much time lies between them.
+ */
 function placesOf(shown: readonly KvOperation[]): ReadonlyMap<number, number> {
   const orders = shown.flatMap(({ invoked, ended }) =>
     ended === null ? [invoked.order] : [invoked.order, ended.order]
@@ -88,8 +95,9 @@ function laneOf(
 }
 
 /**
- * Returns a free row. A client that gave up on a request may have others open, drawn below each
- * other.
+ * Reserves the first row of a lane that is free at column `from`, and returns it. A client's
+ * operations can overlap, and are then drawn below each other. `rows` holds the column at which
+ * each row becomes free.
  */
 function freeRow(
   rows: number[],

@@ -1,14 +1,17 @@
-// Outcomes that clients never learned, taken from the log: the search for an order is short if it
-// need not guess.
+// Looks up in the log what became of the commands whose clients never learned the outcome.
+// `check_history.ts` does this before it searches for a linearization. The search is much shorter
+// if it need not guess whether and when each such command took effect.
 
 import type { JournalEntry } from "./journal.ts";
 import { appliedOf, commandOf, isRepeated, type KvOperation } from "./kv_operation.ts";
 import { endOrderOf } from "./operation.ts";
 
 /**
- * Returns the history with the ends that its clients never learned. A command in the log without an
- * answer took effect, with the log's answer, before the end of every later entry's operation. A
- * command that is not in the log had none.
+ * Returns the history with the unknown outcomes of commands resolved.
+ *
+ * A command that took effect gets the result in the log as its response. It ends just before the
+ * earliest response to any later entry, since it must have taken effect by then. A command that had
+ * no effect is removed from the history.
  */
 export function resolveUnknownOutcomes(
   history: readonly KvOperation[],
@@ -34,7 +37,10 @@ export function resolveUnknownOutcomes(
   });
 }
 
-/** Time right before the first end of a later operation, for each index of the log. */
+/**
+ * Returns, for each log index, an `order` just before the earliest response to any later entry. It
+ * is Infinity if no later entry was answered.
+ */
 function endsBehind(
   history: readonly KvOperation[],
   journal: readonly JournalEntry[],

@@ -1,6 +1,9 @@
-// I27: A watch delivers every revision from its start on that changed a watched key. It delivers
-// each once, in order and whole, with the previous values. A bookmark never passes an undelivered
-// event. If the history was compacted, the watch says so instead of leaving a gap.
+// I27: From its start revision on, a watch delivers every revision that changed a watched key. It
+// delivers each revision once, in order and complete, with the previous values. A bookmark, which
+// tells the client how far the watch has got, never overtakes an undelivered event. If the
+// revisions that a watch needs were compacted, the watch says so instead of leaving a gap.
+//
+// `check_history.ts` runs this check, with the changes in the model store as the expected events.
 //
 // A violation:
 // 1. A watched key changes at revision 6.
@@ -19,41 +22,43 @@ import type { Moment } from "./operation.ts";
 import type { ReferenceChange } from "./model_results.ts";
 import type { ModelStore } from "./model_store.ts";
 
-/** One watch, over all connections and nodes on which its client followed it. */
+/** The record of one watch, across all its reconnections to any node. */
 export interface WatchRecord extends KeyRange {
   /** The name of the watch in findings. */
   readonly name: string;
   /** The first revision asked for. */
   readonly revision: number;
-  /** Kinds of events. */
+  /** The kinds of events that the client asked for. */
   readonly kinds: readonly KvEvent["kind"][];
-  /** The messages that it received, in order. */
+  /** The messages that the client received, in order. */
   readonly messages: readonly WatchedMessage[];
-  /** Revision that it must have reached by its last message; null if it was broken off. */
+  /**
+   * The revision up to which the watch must have delivered all events; null if it was broken off.
+   */
   readonly endRevision: number | null;
 }
 
 /** One message of a watch. */
 export type WatchedMessage =
   & {
-    /** When it came. */
+    /** The moment at which the message arrived. */
     readonly at: Moment;
-    /** The node that sent it. */
+    /** The node that sent the message. */
     readonly node: string;
     /** Revision of the message. */
     readonly revision: number;
   }
   & (
     | {
-      /** All that the revision changed. */
+      /** The message contains all events of one revision. */
       readonly kind: "events";
-      /** In the order of the keys. */
+      /** The events, sorted by key. */
       readonly events: readonly KvEvent[];
     }
     | {
       /**
-       * `bookmark`: all events up to the revision were delivered. `compacted`: the past up to it was
-       * deleted; the client continued from there.
+       * `bookmark` means that all events up to the revision were delivered. `compacted` means that
+       * the history up to the revision was deleted, and the client continued after that revision.
        */
       readonly kind: "bookmark" | "compacted";
     }
@@ -75,7 +80,7 @@ export function checkWatch(watch: WatchRecord, store: ModelStore): Finding[] {
   return [findingOf(watch, { fault, place: watch.messages.length })];
 }
 
-/** Every revision that a watch has seen, for the order of real time. */
+/** Returns the revision and the moment of each message with events, for `checkRealTime`. */
 export function observationsOf({ messages }: WatchRecord): { at: Moment; revision: number }[] {
   return messages.filter(({ kind }) => kind === "events")
     .map(({ at, revision }) => ({ at, revision }));
@@ -84,7 +89,7 @@ export function observationsOf({ messages }: WatchRecord): { at: Moment; revisio
 interface ExpectedPosition {
   readonly watch: WatchRecord;
   readonly store: ModelStore;
-  /** The first revision not yet told. */
+  /** The first revision that the watch's messages have not covered yet. */
   readonly next: number;
 }
 
