@@ -1,4 +1,6 @@
-// Draws the atomic writes of Deno KV.
+// Generates random atomic writes of Deno KV for the simulated clients: checks, sets, deletions and
+// arithmetic, in sizes up to the limits. `generator.ts` lists `atomicWrite` and `expiringWrite`
+// among the actions of a client.
 
 import { LIMITS } from "@raftkv/core";
 import {
@@ -21,10 +23,12 @@ import { KEY_COST_BYTES } from "./sizes.ts";
 /** The longest key of a mutation, which leaves room for a versionstamp. */
 const KEY_BYTES_MAX = STORED_KEY_BYTES_MAX - 32;
 
-/** Draws a mutation. `expireAtMs` is the deadline that most keys of its write have. */
+/**
+ * Returns a random mutation. `expireAtMs` is the deadline for most keys of the write; 0 for none.
+ */
 type DrawMutation = (client: KvClient, expireAtMs: number) => KeyMutation;
 
-/** Draws each kind of mutation. */
+/** The generator for each kind of mutation. */
 export const MUTATIONS: Readonly<Record<KeyMutation["kind"], DrawMutation>> = {
   set: (client, expireAtMs) => set(client, expireAtMs),
   set_versionstamped: (client, expireAtMs) => ({
@@ -44,14 +48,15 @@ export const MUTATIONS: Readonly<Record<KeyMutation["kind"], DrawMutation>> = {
 
 const MIXED = [...Object.values(MUTATIONS), MUTATIONS.set, MUTATIONS.set, MUTATIONS.sum];
 
-/** Sends an atomic write with any checks and mutations. */
+/** Sends an atomic write with random checks and mutations. */
 export function atomicWrite(client: KvClient): void {
   const { random, sizes } = client;
   const checkCount = random() < 0.7 ? 0 : sizes.upTo(REQUEST_MAX.checks, 3);
   const checks = Array.from({ length: checkCount }, () => check(client));
   const expireAtMs = random() < 0.5 ? 0 : client.deadlineMs();
   const count = sizes.upTo(random() < 0.3 ? REQUEST_MAX.mutations : 6, 6);
-  // One of hundreds of mixed mutations would always be refused.
+  // A large write contains only sets. Among hundreds of mixed mutations, one would always be
+  // invalid, and the store would refuse the whole write.
   const mutations = count > 12
     ? manySets(client, { count, expireAtMs })
     : Array.from({ length: count }, () => client.oneOf(MIXED)(client, expireAtMs));
@@ -59,7 +64,10 @@ export function atomicWrite(client: KvClient): void {
   client.write({ checks, mutations });
 }
 
-/** Writes new keys with one deadline. Some outlive the run, unless a clock that is ahead ends them. */
+/**
+ * Writes new keys that share one deadline. Some deadlines lie after the end of the run, so only a
+ * clock that is ahead can make those keys expire.
+ */
 export function expiringWrite(client: KvClient): void {
   const expireAtMs = client.deadlineMs() + client.oneOf([0, 0, 60_000, 600_000]);
   const mutations = Array.from({ length: client.sizes.upTo(3) }, (): KeyMutation => {
@@ -81,7 +89,7 @@ function manySets(
   });
 }
 
-/** Returns a key of Deno KV, or one that transactions write too. */
+/** Returns a key of Deno KV, or at times a leased key, which native transactions write too. */
 function anyKey({ random }: KvClient): Key {
   return random() < 0.9 ? denoKey(random) : leasedKey(random);
 }
@@ -112,7 +120,7 @@ function arithmetic(client: KvClient, kind: ArithmeticMutation["kind"]): Arithme
   return { kind, key, operand: number(), min: bound(), max: bound(), clamps: random() < 0.4 };
 }
 
-/** The size of the greatest bigint that sums take. */
+/** The number of bits of the largest bigint that a sum accepts. */
 const BIGINT_BITS_MAX = 8_192;
 
 function anyNumber({ random, sizes }: KvClient, type: Numeric["type"]): EncodedValue {

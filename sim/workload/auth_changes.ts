@@ -1,4 +1,6 @@
-// Draws changes of settings, roles and tokens.
+// Generates random changes of the access settings, roles and tokens for the simulated clients. The
+// names come from short lists, so that changes often collide. `generator.ts` lists `changeAuth`
+// among the actions of a client.
 
 import { LIMITS } from "@raftkv/core";
 import { type AuthChange, certificateCredential, type Key, ROOT_ROLE } from "@raftkv/core/kv";
@@ -11,14 +13,17 @@ const AUTH_MAX = { nameBytes: 64, prefixes: 64, roles: 16 };
 const ROLE_NAMES = ["r", "staff", "role".padEnd(AUTH_MAX.nameBytes, ".")];
 const TOKEN_NAMES = ["t", "ci", "app", "ops", "web", "token".padEnd(AUTH_MAX.nameBytes, ".")];
 
-/** Unlike a secret, the credential of a certificate may be taken, and may return after its revocation. */
+/**
+ * The credential of a client certificate, which all tokens in `BOUND_NAMES` use. Unlike a generated
+ * secret, it can already be in use by another token, and can become valid again after a revocation.
+ */
 const CERTIFICATE = certificateCredential("system:Zoë".padEnd(247, "."))!;
 const BOUND_NAMES = TOKEN_NAMES.slice(-2);
 
-/** Prefixes that cover all, some or a part of the ranges that clients use. */
+/** The prefixes for roles. Some cover several of the clients' key ranges, some only part of one. */
 const PREFIXES = ["hot/", "hot/1", "c", "cold/1", "bank/", "l", "leased/1", "deno/", "range/"];
 
-/** Draws each kind of change. */
+/** The generator for each kind of change. */
 export const AUTH_CHANGES: Readonly<Record<AuthChange["kind"], (client: KvClient) => AuthChange>> =
   {
     settings: (client) => {
@@ -51,7 +56,7 @@ export const AUTH_CHANGES: Readonly<Record<AuthChange["kind"], (client: KvClient
     revoke_token: (client) => ({ kind: "revoke_token", name: client.oneOf(TOKEN_NAMES) }),
   };
 
-/** Roles and tokens come more often than they go. */
+/** The generators to choose from. Repeated items make creations more frequent than deletions. */
 const MIXED = [
   ...Object.values(AUTH_CHANGES),
   AUTH_CHANGES.settings,
@@ -62,7 +67,7 @@ const MIXED = [
   AUTH_CHANGES.create_token,
 ];
 
-/** Sends a change, and tells all clients of a new token. */
+/** Sends a random change. If it creates a token, all clients may use that token afterwards. */
 export function changeAuth(client: KvClient): void {
   const change = client.oneOf(MIXED)(client);
   client.ask({ kind: "auth", change }, {

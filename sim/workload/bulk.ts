@@ -1,4 +1,7 @@
-// Requests with many parts: wide and deep transactions, and ranges and leases with many keys.
+// Generates the requests that test the store's size limits: wide and deeply nested transactions,
+// large responses, and ranges and leases with many keys. `generator.ts` lists the exported
+// functions among the actions of a simulated client. `sizes.ts` decides how close a run gets to the
+// limits.
 
 import { LIMITS } from "@raftkv/core";
 import type { Compare, KeyRange, Operation, TxnRequest } from "@raftkv/core/kv";
@@ -6,7 +9,10 @@ import { anyKey, keyOf, only, under } from "./keyspace.ts";
 import type { KvClient } from "./kv_client.ts";
 import { KEY_COST_BYTES } from "./sizes.ts";
 
-/** Commits a transaction of any number of operations and comparisons, at any depth. */
+/**
+ * Sends a transaction with a random nesting depth, and random numbers of operations and
+ * comparisons.
+ */
 export function wideTransaction(client: KvClient): void {
   const { random, sizes } = client;
   const depth = sizes.upTo(LIMITS.commitDepthMax);
@@ -34,7 +40,7 @@ export function wideTransaction(client: KvClient): void {
   client.txn(txn);
 }
 
-/** Commits a transaction with a reply of any size: it writes a key and reads it many times. */
+/** Sends a transaction that writes a key and reads it many times, to produce a large response. */
 export function longReply(client: KvClient): void {
   const key = anyKey(client.random);
   const length = client.oneOf([2, 8, 64]);
@@ -44,7 +50,10 @@ export function longReply(client: KvClient): void {
   client.txn({ operations: [{ kind: "put", key, value, encoding: "bytes" }, ...gets] });
 }
 
-/** Fills a new range, often to a limit and with one lease, and then uses all of its keys at once. */
+/**
+ * Fills a new range with keys, often about as many as a limit allows. Half of the time, the keys
+ * share one lease. The client then compares, reads and deletes the whole range.
+ */
 export function fillRange(client: KvClient): void {
   if (client.random() < 0.5) return fill(client, null);
   client.lease({ kind: "lease_grant", lease: 0, ttlMs: 5_000 }, (lease) => fill(client, lease));

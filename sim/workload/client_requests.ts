@@ -1,6 +1,16 @@
-// Requests of clients. A client sends a request to some node, waits, sends it again to another if
-// that can do no harm, and gives up in the end. The history has each request once, from its first
-// sending to the answer that its client took.
+// Delivers the requests of simulated clients to the nodes, and records them in the history.
+// `kv_workload.ts` creates one `ClientRequests`, which all clients of a run share.
+//
+// A request goes to some node. If it fails or times out, it is retried at a random node, provided
+// that a retry cannot apply it twice. After a few attempts the client gives up. The history
+// contains each request once, from its first attempt to its final outcome.
+//
+// The file checks two rules on the way:
+//
+// - I24: A node that serves a read confirmed by a quorum has applied every entry that was committed
+//   before the read began. Reads that allow a leader's lease are exempt.
+// - I54: A write is refused for the quota only in a run with a small quota, and only if the write
+//   can make the store grow.
 
 import { invariant, LIMITS, type Random, unreachable } from "@raftkv/core";
 import {
@@ -33,20 +43,24 @@ import type { RequestEnd } from "../cluster/requests.ts";
 import type { Marks } from "../observe/marks.ts";
 import type { LogRecorder } from "./log_recorder.ts";
 
-/** Request of a client. */
+/** A request that a client wants to send. */
 export interface ClientRequest {
   readonly client: string;
-  /** The node it goes to first; null for any. */
+  /** The node for the first attempt, if that node is up; null for a random node. */
   readonly node: string | null;
-  /** Operation. */
+  /** The command or read. */
   readonly request: KvRequest;
-  /** The sender of a command. Default: that of the options. */
+  /** The sender of a command. Default: `ClientRequestsOptions.caller`. */
   readonly caller?: Caller;
-  /** Whether it has the key of an earlier request. Only the replay of the log checks its reply. */
+  /**
+   * Whether the request deliberately reuses the session number or idempotency key of an earlier
+   * one. A refusal or a replayed response is then not recorded as its answer, and only the replay
+   * of the log checks that response.
+   */
   readonly isCopy?: boolean;
-  /** Mode of reads that must be fresh. */
+  /** How the leader must confirm its leadership for a linearizable read. Default: by a quorum. */
   readonly mode?: ReadMode;
-  /** Told the answer, or null if there will be none. */
+  /** Called once at the end, with the response or null, and with the id of the operation. */
   readonly onEnd?: (answer: KvAnswer | null, operation: number) => void;
 }
 
@@ -54,15 +68,15 @@ export interface ClientRequest {
 export interface ClientRequestsOptions {
   /** The cluster. */
   readonly world: Cluster<CommandResult>;
-  /** Source of chance that nothing else draws from. */
+  /** The workload's random generator, which the cluster and the faults do not use. */
   readonly random: Random;
-  /** Records the marks that were reached. */
+  /** Counts coverage marks: the situations that a batch of runs must reach. */
   readonly marks: Marks;
-  /** Writes everything down. */
+  /** Records the history. */
   readonly recorder: HistoryRecorder<KvRequest, KvAnswer>;
-  /** Records the client of each request. */
+  /** Matches the entries of the log with the requests that caused them. */
   readonly book: LogRecorder;
-  /** The sender of commands that name none; null in a run without callers. */
+  /** The sender of commands that name none; null in a run whose commands carry no caller. */
   readonly caller: Caller | null;
   /** Whether the quota is so small that the store may drop an idempotency key at any time. */
   readonly isTight: boolean;
@@ -73,37 +87,37 @@ interface PendingRequest extends ClientRequest {
   readonly payload: Uint8Array | null;
   readonly timeoutMs: number;
   sendings: number;
-  /** The term of the newest leader when it was sent first; 0 if there was none. */
+  /** The term of the newest leader at the first attempt; 0 if there was no leader. */
   readonly term: number;
-  /** Whether a sending may have had an effect. */
+  /** Whether an attempt so far may have taken effect. */
   isUnknown: boolean;
 }
 
-/** The requests of all clients. */
+/** Sends and retries the requests of all clients. */
 export class ClientRequests {
-  /** Number of requests without an end. */
+  /** The number of requests that have not ended. */
   openCount = 0;
   answeredCount = 0;
   readonly #options: ClientRequestsOptions;
   #isSettling = false;
 
-  /** Begins with none. */
+  /** Creates an instance without open requests. */
   constructor(options: ClientRequestsOptions) {
     this.#options = options;
   }
 
-  /** Whether nothing is sent again. */
+  /** Whether `settle` was called, so that no request is retried. */
   get isSettling(): boolean {
     return this.#isSettling;
   }
 
-  /** Whether a command takes effect once, however often it is sent. */
+  /** Whether a command is safe to retry, because the store will recognize the retry. */
   mayRepeat(command: Command): boolean {
     const once = "once" in command ? command.once : undefined;
     return once !== undefined && ("session" in once || !this.#options.isTight);
   }
 
-  /** Nothing is sent again from now on. */
+  /** Stops all retries, so that the open requests end. */
   settle(): void {
     this.#isSettling = true;
   }
@@ -115,7 +129,7 @@ export class ClientRequests {
     const encoded = command === null ? null : encodeCommand(command);
     const { caller = this.#options.caller } = call;
     const payload = encoded === null || caller === null ? encoded : withCaller(encoded, caller);
-    // Commands have one form in the log, whatever the form of the request.
+    // Encoding normalizes a command. Record the normalized form, so that it equals the log's.
     const request = encoded === null ? call.request : decodeCommand(encoded);
     const operation = recorder.invoke(call.client, request);
     this.openCount++;
@@ -139,7 +153,8 @@ export class ClientRequests {
     const sent = { node, term: this.#term };
     const committed = Math.max(...world.nodes.map((each) => each.status()?.commitIndex ?? 0));
     const onEnd = (end: RequestEnd<CommandResult>) => {
-      // The history shows a missing entry only if it changed a key of the read.
+      // The check of the history notices a missing entry only if the entry changed a key of the
+      // read. This assertion notices any missing entry.
       invariant(
         end.kind !== "readable" || mode === "lease" || node.status()!.appliedIndex >= committed,
         "I24 a read sees every entry that was committed before it began",
@@ -155,9 +170,7 @@ export class ClientRequests {
     return this.#options.world.leaders()[0]?.term ?? 0;
   }
 
-  /**
-   * Whether a request was sent under a leader, and a leader of another term has taken over since.
-   */
+  /** Whether there was a leader in `term`, and a leader of a later term has taken over since. */
   #isOfAnother(term: number): boolean {
     return term > 0 && this.#term > term;
   }
@@ -258,7 +271,7 @@ function read(machine: KvReader, request: ReadRequest): ReadAnswer | null {
   const { revision, compactRevision } = machine;
   const asked = request.revision ?? revision;
   if (asked < compactRevision) return null;
-  // A node that is behind its client's revision shows it by its own revision.
+  // The node has not reached the requested revision. Its lower revision in the response shows that.
   if (asked > revision) return { kind: "read", revision, records: [] };
   const records = readPages(machine, { start, end, limit, revision: asked });
   return { kind: "read", revision, records };
@@ -272,7 +285,7 @@ export function readPages(machine: KvReader, request: Omit<RangeRequest, "bytesM
   return [...records, ...readPages(machine, { ...request, limit, after: next })];
 }
 
-/** Whether a command may take memory. A full store must accept all others. */
+/** Whether a command can make the store use more memory. A full store must accept all others. */
 function mayGrow(command: Command | Operation | EtcdOperation): boolean {
   switch (command.kind) {
     case "etcd_txn":
@@ -307,17 +320,17 @@ function mayGrow(command: Command | Operation | EtcdOperation): boolean {
   }
 }
 
-/** The mark of a store at its quota. */
+/** The coverage mark for a write that was refused because the store had reached its quota. */
 export const FULL_MARK = "a full store refused a write";
 
-/** Refusals that do not show whether an earlier sending had an effect. */
+/** The refusals of a retry that do not reveal whether an earlier attempt took effect. */
 const INCONCLUSIVE: ReadonlySet<RefusalReason> = new Set([
   "session_expired",
   "unauthenticated",
   "permission_denied",
 ]);
 
-/** Ends after which a request certainly has no effect. */
+/** The failures after which an attempt certainly has no effect. */
 const CERTAIN_FAILURES: ReadonlySet<string> = new Set([
   "no_leader",
   "overloaded",
@@ -327,7 +340,7 @@ const CERTAIN_FAILURES: ReadonlySet<string> = new Set([
 ]);
 const SENDINGS_MAX = 8;
 
-/** Returns the proof of a read for which a lease would do. */
+/** The coverage marks for a read that allowed a lease, by how the leader actually confirmed it. */
 export const LEASE_READ_MARKS = {
   lease: "a lease proved a read",
   quorum: "a quorum proved a read for which a lease would have done",

@@ -1,4 +1,9 @@
-// Relates the entries of the log to true time and to the system clocks of the voters.
+// Observes a simulated run, and records the true time at which each entry was appended and first
+// applied. True time is the simulator's own time, which no node can read.
+//
+// `kv_workload.ts` hands these records to the checks of leases and deadlines in `../history/`. They
+// ask how long a lease really lasted, and which date the system clocks of a majority had reached
+// when a key expired.
 
 import type { CommandResult } from "@raftkv/core/kv";
 import type { Configuration, Entry, NodeId } from "@raftkv/core/raft";
@@ -8,20 +13,20 @@ import type { JournalEntry, SystemClocks } from "../history/mod.ts";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { SimulationObserver } from "../observe/observer.ts";
 
-/** The clocks of one run. */
+/** Records the true times of the entries and configurations of one run. */
 export class ClockRecorder implements Partial<SimulationObserver>, SystemClocks {
   readonly epochMs: number = WALL_AT_START_MS;
   readonly #world: Cluster<CommandResult>;
-  /** The true time of the last input of each node, with which it read its clocks. */
+  /** The true time of each node's last input. The node read its clocks at that time. */
   readonly #inputMs = new Map<NodeId, number>();
   /** The true time at which the leader of each term appended each entry. */
   readonly #appendedMs = new Map<number, Map<number, number>>();
   /** The true time at which the first node applied each entry. */
   readonly #appliedMs = new Map<number, number>();
-  /** The true times between which a leader used each configuration. */
+  /** The first and the last true time at which a leader used each configuration. */
   readonly #used = new Map<Configuration, { readonly fromMs: number; toMs: number }>();
 
-  /** Begins with nothing seen. */
+  /** Creates a recorder that has observed nothing yet. */
   constructor(world: Cluster<CommandResult>) {
     this.#world = world;
   }

@@ -1,4 +1,9 @@
-// Marks for what the log of a run holds: each kind of command that took effect, and each refusal.
+// The coverage marks for commands. A mark names a situation that a batch of simulated runs must
+// reach, or the batch fails for testing too little. Here, each kind of command must take effect,
+// and each reachable reason for a refusal must occur.
+//
+// `kv_workload.ts` declares these marks, and calls `marksOf` for each entry of a run's log. Some
+// marks need a "heavy" run, whose sizes go up to the store's limits (`sizes.ts`).
 
 import { LIMITS } from "@raftkv/core";
 import type { Command, Operation, RefusalReason } from "@raftkv/core/kv";
@@ -18,7 +23,7 @@ const OPERATIONS: Readonly<Record<Operation["kind"], true>> = {
   commit: true,
 };
 
-/** Whether any run reaches a refusal, only a heavy one, or none. */
+/** The runs that can reach each reason for a refusal: any run, only a heavy run, or none. */
 const REFUSALS: Readonly<Record<RefusalReason, "any" | "heavy" | "none">> = {
   session_expired: "any",
   idempotency_key_reused: "any",
@@ -38,14 +43,16 @@ const REFUSALS: Readonly<Record<RefusalReason, "any" | "heavy" | "none">> = {
   lease_full: "heavy",
   // A node validates a request before it proposes it.
   malformed: "none",
-  // It takes 1,000 roles or 10,000 tokens.
+  // This refusal requires 1,000 roles or 10,000 tokens.
   auth_full: "none",
 };
 
 const LONGEST_KEY = "the longest key was stored";
 const LARGEST_VALUE = "the largest value was stored";
 
-/** The marks of all kinds of commands and of their parts, and of the refusals that any run reaches. */
+/**
+ * The marks that any run can reach: the kinds of commands and of their parts, and most refusals.
+ */
 export const COMMAND_MARKS: readonly string[] = [
   ...Object.keys(ACTIONS).filter((kind) => kind !== "read").map((kind) => applied(kind)),
   ...Object.keys(OPERATIONS).map((kind) => applied("commit", kind)),

@@ -1,4 +1,6 @@
-// Draws the commands of etcd's API. They use keys of their own, those of leases and those of Deno KV.
+// Generates random commands of the etcd API for the simulated clients. `generator.ts` lists the
+// exported functions among the actions of a client. Most keys are under `etcd/`. The others are
+// shared with native leases and with Deno KV, so that the APIs meet on the same keys.
 
 import {
   ETCD_LIMITS,
@@ -17,7 +19,9 @@ import {
 import { anyRange, denoKey, keyOf, leasedKey, only, under } from "./keyspace.ts";
 import type { KvClient } from "./kv_client.ts";
 
-/** Draws each kind of operation. `depth` is the number of levels that may still nest. */
+/**
+ * The generator for each kind of operation. `depth` is the number of nesting levels that are left.
+ */
 export const ETCD_OPERATIONS: Readonly<
   Record<EtcdOperation["kind"], (client: KvClient, depth: number) => EtcdOperation>
 > = {
@@ -33,13 +37,16 @@ export const ETCD_OPERATIONS: Readonly<
 const MIXED = [...Object.values(ETCD_OPERATIONS), ETCD_OPERATIONS.put, ETCD_OPERATIONS.put];
 const PREFIXES = ["etcd/1", "etcd/2", "etcd/", "leased/"];
 
-/** Sends a transaction with any comparisons and operations, unless it could write a key twice. */
+/** Sends a random transaction. It sends nothing if the transaction could write a key twice. */
 export function etcdTransaction(client: KvClient): void {
   const txn = branches(client, 3);
   if (validateEtcdTxn(txn) === null) client.ask({ kind: "etcd_txn", ...txn });
 }
 
-/** Writes a key and a value of any size, and reads them back up to the limit of a response. */
+/**
+ * Writes a key and a value of random sizes. It may read them back many times in the same
+ * transaction, so that the response comes close to its size limit.
+ */
 export function etcdLargePut(client: KvClient): void {
   const { sizes } = client;
   const key = keyOf(sizes.padded("etcd/1", STORED_KEY_BYTES_MAX, 3_000));
@@ -60,7 +67,7 @@ export function etcdLargePut(client: KvClient): void {
   client.ask({ kind: "etcd_txn", ...txn });
 }
 
-/** Grants a lease whose id has any size and sign. */
+/** Grants a lease with an id that the client chooses: a small, a negative or a very large one. */
 export function etcdGrant(client: KvClient): void {
   const id = anyLeaseId(client);
   const alias = leaseAliasOf(id);
@@ -77,7 +84,10 @@ export function etcdCompact(client: KvClient): void {
   client.ask({ kind: "etcd_compact", revision });
 }
 
-/** Raises the revision, mostly by a little. The store may have passed it. */
+/**
+ * Asks the store to raise its revision, mostly by a little. The store may already be past the
+ * target.
+ */
 export function raiseRevision(client: KvClient): void {
   client.ask({
     kind: "raise_revision",

@@ -1,4 +1,6 @@
-// Draws the operations of clients.
+// The table of everything that a simulated client can do, with the weight of each action.
+// `kv_workload.ts` selects the actions for a run, and calls `nextOperation` whenever a client is to
+// act. The simple actions are defined here, and the others in the neighbouring files.
 
 import { LIMITS, type Random } from "@raftkv/core";
 import type { Compare, Key, Operation } from "@raftkv/core/kv";
@@ -23,13 +25,16 @@ import type { KvClient } from "./kv_client.ts";
 
 /** Something that a client does. */
 export interface Action {
-  /** Weight beside the others. */
+  /** The action's probability, relative to the weights of the other actions. */
   readonly weight: number;
   /** Sends the requests. */
   readonly happen: (client: KvClient) => void;
 }
 
-/** The source of each kind of request: actions of clients, or the leader. A new kind needs one. */
+/**
+ * The actions that produce each kind of request, or `leader` if only a leader proposes that kind.
+ * The type forces every new kind of request to get a row.
+ */
 export const ACTIONS: Readonly<
   Record<KvRequest["kind"], readonly [Action, ...Action[]] | "leader">
 > = {
@@ -72,7 +77,9 @@ export const ACTIONS: Readonly<
   set_store_id: "leader",
 };
 
-/** Writes values that fill a small quota soon. */
+/**
+ * An extra action for runs with a small quota. It writes new keys, so that the store fills up soon.
+ */
 export const HOARDING: Action = {
   weight: 25,
   happen(client) {
@@ -89,14 +96,17 @@ export function actionsWithout(kinds: readonly KvRequest["kind"][]): readonly Ac
     .flatMap((source) => source === "leader" || unused.includes(source) ? [] : source);
 }
 
-/** Returns the actions with a few of them favoured, on which a heavy run then spends its budget. */
+/**
+ * Returns the actions with a random fifth of them ten times as likely. A heavy run, which has a
+ * limited budget for large requests (`sizes.ts`), then concentrates that budget on a few actions.
+ */
 export function withFavourites(actions: readonly Action[], random: Random): readonly Action[] {
   return actions.map((action) =>
     random() < 0.2 ? { ...action, weight: 10 * action.weight } : action
   );
 }
 
-/** A client does one of the actions. */
+/** Picks an action at random by weight, and lets the client perform it. */
 export function nextOperation(client: KvClient, actions: readonly Action[]): void {
   let left = client.random() * actions.reduce((sum, { weight }) => sum + weight, 0);
   for (const { weight, happen } of actions) {
@@ -156,7 +166,7 @@ function deleteMany(client: KvClient): void {
   client.txn({ operations: [{ kind: "delete_range", ...range }] });
 }
 
-/** Only if the key is as the client last saw it. */
+/** Writes a key on the condition that it has not changed since the client last saw it. */
 function compareAndSet(client: KvClient): void {
   const key = anyKey(client.random);
   const operand = client.seen.get(key) ?? 0;
@@ -172,7 +182,9 @@ function compareAndSet(client: KvClient): void {
   });
 }
 
-/** Conditions and operations on several keys, some of them nested. */
+/**
+ * Sends a transaction with comparisons and operations on several keys, and a nested transaction.
+ */
 function transaction(client: KvClient): void {
   const { random } = client;
   const keys = new Set([anyKey(random), anyKey(random), anyKey(random), anyKey(random)]);
@@ -199,7 +211,7 @@ function count(client: KvClient): void {
   client.txn({ operations: [{ kind: "increment", key, delta: 1n }] });
 }
 
-/** Moves an amount, unless an account would leave its bounds: then neither changes. */
+/** Moves an amount between two accounts. If either would leave its bounds, neither changes. */
 function transfer(client: KvClient): void {
   const { random } = client;
   const from = accountKey(random);
@@ -238,7 +250,10 @@ function putLeased(client: KvClient): void {
   client.txn({ operations: [{ ...put, ...life }] });
 }
 
-/** Returns a recent lease, or the id after it, which the store may have given to a single key. */
+/**
+ * Returns the id of a recent lease, or at times the next id. The store may have assigned that next
+ * id to the private lease of a key with a time to live.
+ */
 function anyLease(client: KvClient): number {
   const lease = client.oneOf(client.hearsay.leases.slice(-5)) ?? 1;
   return client.random() < 0.85 ? lease : lease + 1;

@@ -1,5 +1,6 @@
-// The keys that simulated clients use: few that all fight for, many that are seldom touched, and
-// some with a meaning of their own.
+// The keys that the simulated clients in this folder use. A few "hot" keys cause contention, and
+// more "cold" keys are written less often. Accounts, counters, locks, leased keys and Deno KV have
+// prefixes of their own, so that each check can rely on how its keys are used.
 
 import type { Random } from "@raftkv/core";
 import { type Key, keyAfter, type KeyRange, prefixEnd } from "@raftkv/core/kv";
@@ -23,36 +24,36 @@ export function under(prefix: string): KeyRange {
 /** All keys. */
 export const EVERYTHING: KeyRange = { start: keyOf(""), end: null };
 
-/** Accounts between which amounts are moved: their sum stays 0. */
+/** The accounts between which clients transfer amounts. Their sum must stay 0. */
 export const ACCOUNTS: KeyRange = under("bank/");
 
-/** A key for anything: mostly one of a few. */
+/** Returns a general-purpose key: one of 3 hot keys, or less often one of 30 cold keys. */
 export function anyKey(random: Random): Key {
   const isHot = random() < 0.6;
   return keyOf(isHot ? `hot/${Math.floor(random() * 3)}` : `cold/${Math.floor(random() * 30)}`);
 }
 
-/** A key that ends with a lease. */
+/** Returns a key that clients write with a lease or a time to live. */
 export function leasedKey(random: Random): Key {
   return keyOf(`leased/${Math.floor(random() * 5)}`);
 }
 
-/** A key of Deno KV. */
+/** Returns a key for the atomic writes of Deno KV. */
 export function denoKey(random: Random): Key {
   return keyOf(`deno/key/${Math.floor(random() * 8)}`);
 }
 
-/** A key that counts. */
+/** Returns the key of a counter. */
 export function counterKey(random: Random): Key {
   return keyOf(`count/${Math.floor(random() * 2)}`);
 }
 
-/** An account. */
+/** Returns the key of an account. */
 export function accountKey(random: Random): Key {
   return keyOf(`bank/${Math.floor(random() * 4)}`);
 }
 
-/** A lock. */
+/** Returns the key of a lock. */
 export function lockKey(random: Random): Key {
   return keyOf(`lock/${Math.floor(random() * 2)}`);
 }
@@ -62,7 +63,7 @@ export function guardedKey(lock: Key): Key {
   return keyOf(`guarded/${lock}`);
 }
 
-/** A range of some kind. */
+/** Returns the range of one of the prefixes, or at times the range of all keys. */
 export function anyRange(random: Random): KeyRange {
   const dice = random();
   if (dice < 0.3) return under("hot/");

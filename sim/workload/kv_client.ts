@@ -1,4 +1,9 @@
-// One simulated client: what it remembers, and what it does next.
+// One simulated client of the key-value store. `kv_workload.ts` creates a few for each run, and the
+// actions in `generator.ts` call their methods to send requests.
+//
+// The client gives most writes a session number or an idempotency key, so that they can be retried.
+// It remembers revisions and leases from the responses, so that later requests refer to things that
+// exist. `client_requests.ts` delivers and retries the requests.
 
 import { LIMITS, type Random } from "@raftkv/core";
 import {
@@ -23,34 +28,34 @@ import type { ClientRequest, ClientRequests } from "./client_requests.ts";
 import { LockUser } from "./lock_user.ts";
 import type { Sizes } from "./sizes.ts";
 
-/** Knowledge that all clients share. */
+/** What the clients have learned from their responses. All clients of a run share it. */
 export interface SharedState {
-  /** The highest revision that anyone has seen. */
+  /** The highest revision that any client has seen. */
   revision: number;
-  /** Leases that may live. */
+  /** The ids of the leases that were granted. Some of them may have ended. */
   readonly leases: number[];
-  /** The credentials of tokens that may be valid. */
+  /** The credentials of the tokens that were created. Some of them may no longer be valid. */
   readonly credentials: string[];
-  /** The last request with a key that was committed. */
+  /** The last committed request that is safe to repeat, by its session or its idempotency key. */
   lastNamed: Command | null;
 }
 
 /** Options of a client. */
 export interface KvClientOptions {
   readonly name: string;
-  /** The node it likes best. */
+  /** The node to which the client sends most requests first. */
   readonly home: string;
-  /** Source of chance that nothing else draws from. */
+  /** The workload's random generator, which the cluster and the faults do not use. */
   readonly random: Random;
-  /** Records the marks that were reached. */
+  /** Counts coverage marks: the situations that a batch of runs must reach. */
   readonly marks: Marks;
-  /** Carries its requests. */
+  /** Delivers and retries the client's requests. */
   readonly requests: ClientRequests;
-  /** Knowledge that all clients share. */
+  /** The knowledge that all clients share. */
   readonly hearsay: SharedState;
-  /** Draws its sizes. */
+  /** Draws the sizes of keys, values and requests. */
   readonly sizes: Sizes;
-  /** Whether its commands name their caller. */
+  /** Whether the client's commands carry a caller, for access control and the audit. */
   readonly hasCaller: boolean;
   /** Returns the true date, in milliseconds since 1970. */
   readonly dateMs: () => number;
@@ -59,26 +64,26 @@ export interface KvClientOptions {
 /** A client with its session, its locks and what it has seen of keys. */
 export class KvClient {
   readonly name: string;
-  /** Source of chance. */
+  /** The random generator for the client's choices. */
   readonly random: Random;
-  /** Records the marks that were reached. */
+  /** Counts coverage marks. */
   readonly marks: Marks;
-  /** Knowledge that all clients share. */
+  /** The knowledge that all clients share. */
   readonly hearsay: SharedState;
-  /** Draws its sizes. */
+  /** Draws the sizes of keys, values and requests. */
   readonly sizes: Sizes;
   readonly locks: LockUser;
-  /** The revision at which it last saw each key change. */
+  /** The `modRevision` of each key when the client last saw it. */
   readonly seen: Map<Key, number> = new Map();
   readonly #options: KvClientOptions;
   #session: number | null = null;
-  /** The share of its named requests that use its session rather than an idempotency key. */
+  /** The probability that a retryable request uses the session rather than an idempotency key. */
   readonly #sessionShare: number;
   #sequence = 0;
   #names = 0;
   #openCount = 0;
 
-  /** Begins knowing nothing. */
+  /** Creates a client without a session. */
   constructor(options: KvClientOptions) {
     this.name = options.name;
     this.random = options.random;
@@ -90,12 +95,12 @@ export class KvClient {
     this.locks = new LockUser(this);
   }
 
-  /** Whether it has so many open requests that it sends no more. */
+  /** Whether the client has so many open requests that it must not start another action. */
   get isBusy(): boolean {
     return this.#openCount >= OPEN_MAX;
   }
 
-  /** One of them, drawn by chance. */
+  /** Returns one of the choices at random. */
   oneOf<T>(choices: readonly T[]): T {
     return choices[Math.floor(this.random() * choices.length)] as T;
   }
@@ -105,7 +110,7 @@ export class KvClient {
     return `${this.name}.${++this.#names}`;
   }
 
-  /** Returns a value of any size. Most are short, and differ from all others. */
+  /** Returns a value of random size. Most values are short and unique. */
   value(): Uint8Array {
     const { sizes } = this;
     const dice = this.random();
@@ -122,18 +127,20 @@ export class KvClient {
     return value;
   }
 
-  /** Returns a time to live. Most end within the run. */
+  /** Returns a random time to live. Most are short enough to end within the run. */
   ttlMs(): number {
     if (this.random() < 0.1) return this.sizes.upTo(LIMITS.leaseTtlMsMax, 8_000);
     return Math.floor(logUniform(this.random, { least: 100, most: 8_000 }));
   }
 
-  /** Returns the date at which a key or a token expires. A few have passed already. */
+  /**
+   * Returns a random date for the expiry of a key or a token. A few dates are already in the past.
+   */
   deadlineMs(): number {
     return this.#options.dateMs() + (this.random() < 0.05 ? -1_000 : this.ttlMs());
   }
 
-  /** Sends a request to its own node or to any, and learns from the answer. */
+  /** Sends a request to the client's home node or to a random one, and learns from the response. */
   ask(request: KvRequest, options: Pick<ClientRequest, "mode" | "isCopy" | "onEnd"> = {}): void {
     const { requests, home, hasCaller, sizes } = this.#options;
     if (sizes.isHeavy && request.kind !== "read") sizes.spend(encodeCommand(request).length);
@@ -152,7 +159,10 @@ export class KvClient {
     });
   }
 
-  /** Proposes a transaction, mostly under a name so that it may be sent again. */
+  /**
+   * Sends a transaction, usually with a session number or idempotency key so that it can be
+   * retried. `onEnd` gets null if the transaction failed, was refused, or has an unknown outcome.
+   */
   txn(
     branches: TxnRequest,
     onEnd: (committed: TxnResponse | null, operation: number) => void = () => {},
@@ -170,14 +180,18 @@ export class KvClient {
     this.ask(this.#named({ kind: "atomic_write", ...request }));
   }
 
-  /** Sends a committed request of any client again, as a caller of its own. */
+  /** Sends the last repeatable request of any client again, with a newly drawn caller. */
   sendCopy(): void {
     const { lastNamed } = this.hearsay;
-    // The callers tell the entries of the two requests apart.
+    // Without callers, the copy would have the same bytes as the original, and the log recorder
+    // could not tell their entries apart.
     if (lastNamed !== null && this.#options.hasCaller) this.ask(lastNamed, { isCopy: true });
   }
 
-  /** Proposes something about a lease. */
+  /**
+   * Grants, renews or revokes a lease. `onEnd` gets the id after a successful grant or renewal, and
+   * null otherwise.
+   */
   lease(command: LeaseCommand, onEnd: (lease: number | null) => void = () => {}): void {
     this.ask(this.#named(command), {
       onEnd: (answer) => {
@@ -199,7 +213,7 @@ export class KvClient {
     });
   }
 
-  /** Returns root, or the holder of a recent token, or a caller without one. */
+  /** Returns a random caller: usually root, often a recent token, and rarely no credential. */
   #caller(): Caller {
     const { sizes, hearsay } = this;
     const dice = this.random();
@@ -251,7 +265,10 @@ export class KvClient {
     this.#learnFrom(result.results);
   }
 
-  /** Of a session that never was, or that another has followed since, there is nothing to learn. */
+  /**
+   * Handles a `session_expired` refusal. The client opens a new session only if the refusal
+   * concerns its current session, not an earlier one or one that never existed.
+   */
   #onExpired(request: KvRequest): void {
     const once = "once" in request ? request.once : undefined;
     if (once === undefined || !("session" in once)) return;
@@ -273,5 +290,8 @@ export class KvClient {
 const OPEN_MAX = 3;
 const CALLER_FIELD_BYTES_MAX = 255;
 
-/** A session that does not exist: its number is that of another entry. */
+/**
+ * The id of a session that never exists. A session's id is the log index of the command that opened
+ * it, and index 1 holds another entry.
+ */
 const LONG_GONE = 1;

@@ -1,4 +1,10 @@
-// Clients of the key-value store for simulated runs, and the judgement of all that they saw.
+// The key-value workload of the simulator. A run (`../run/`) uses `KV` to create the state machines
+// and the clients.
+//
+// During the run, the clients send random requests (`generator.ts`) and follow watches, while
+// recorders note the history, the log and the clocks. `settle` then stops the retries, and waits
+// for short leases to expire. Finally, `judge` passes all records to `checkHistory` in
+// `../history/`, and returns the violations.
 
 import {
   type CommandResult,
@@ -47,7 +53,7 @@ import { HEAVY_BYTES, Sizes } from "./sizes.ts";
 import { STALE_READ_MARK, StaleReadProber } from "./stale_read_prober.ts";
 import { Watcher } from "./watcher.ts";
 
-/** The key-value store and its clients. */
+/** The key-value workload. `marks` lists the situations that a batch of runs must reach. */
 export const KV: WorkloadKind<CommandResult> = {
   name: "kv",
   marks: [
@@ -225,7 +231,10 @@ class KvWorkload implements Workload {
     };
   }
 
-  /** A wrong system clock excuses no lease that ends early; only a jump of the timestamps does. */
+  /**
+   * Returns the true times for the check of leases. A lease may end early only if the clock that
+   * stamps entries has jumped. A wrong system clock is no excuse.
+   */
   #trueTime(): TrueTime {
     return {
       trueMsOf: (entry) => this.#clocks.trueMsOf(entry),
@@ -244,7 +253,10 @@ class KvWorkload implements Workload {
     this.#watchers.push(new Watcher(plan, options));
   }
 
-  /** Clients renew no leases any more: every short lease must end, and soon. */
+  /**
+   * Keeps the run going until the open requests have ended, and the short leases have had time to
+   * expire. Clients no longer renew leases, so the check can then report a lease that is overdue.
+   */
   #awaitLeases(): void {
     const { queue } = this.#world;
     const [leader] = this.#world.leaders();
@@ -261,7 +273,7 @@ class KvWorkload implements Workload {
   }
 }
 
-/** Returns what a store tells of itself without a look at its records. */
+/** Returns the counters and settings of a store, without reading its records. */
 function summaryOf(machine: KvStateMachine): object {
   const { size, pastSize, compactRevision, version, memory, quotaBytes, nextDeadlineMs, auth } =
     machine;
@@ -294,17 +306,22 @@ function isOfLaterTerm(
   return begun !== undefined && ended !== undefined && begun.term < ended.term;
 }
 
-/** A short run may reach little: the marks show whether a batch of runs reaches enough. */
+/**
+ * The options of `checkHistory`. They require no minimum of activity, because a short run may have
+ * little. The coverage marks show whether a whole batch of runs has tested enough.
+ */
 const LIMITS = { ...DEFAULT_LIMITS, minimum: { commands: 0, reads: 0 } };
 
-/** Half of the runs leave out each of these, and do more of the rest. */
+/**
+ * Groups of request kinds. A run omits each group with probability 1/2, and sends more of the rest.
+ */
 const OPTIONAL_KINDS = [
   ["auth"],
   ["atomic_write"],
   ["etcd_txn", "etcd_lease_grant", "etcd_compact", "raise_revision"],
 ] as const;
 
-/** Share of actions that begin a time without requests. */
+/** The probability that, instead of an action, all clients pause for 1 to 12 seconds. */
 const QUIET_RATE = 1 / 150;
 const WATCH_RATE = 1 / 50;
 const WATCHERS_MAX = 10;
@@ -312,15 +329,19 @@ const LEASES_MS_MAX = 16_000;
 
 const JANITOR_INTERVAL_MS = 3_000;
 
-/** All keys but those that other checks rely on: accounts, locks and what they guard. */
+/**
+ * The ranges that the janitor may delete. They exclude the keys that other checks rely on:
+ * accounts, counters, locks and the keys that locks guard.
+ */
 const DISPENSABLE = [
   { start: EVERYTHING.start, end: ACCOUNTS.start },
   ...["cold/", "deno/", "etcd/", "hot/", "leased/", "range/"].map(under),
 ];
 
 /**
- * Starts a client that deletes data once the leader's store is full, until the requests settle. The
- * quota must then lift by itself, or the run fails for serving no write (I38).
+ * Starts the janitor, a client that deletes data whenever the leader's store is nearly full. It
+ * stops when the requests settle. The store must accept writes again by itself after such a
+ * deletion, or the run fails for serving no write (I38).
  */
 function startJanitor(world: Cluster<CommandResult>, requests: ClientRequests): void {
   world.queue.after(JANITOR_INTERVAL_MS, () => {

@@ -1,5 +1,9 @@
-// A client with locks: it takes one under a lease, writes the guarded key with its token, and
-// releases the lock or loses it without noticing.
+// Lets a simulated client (`kv_client.ts`) use locks. The client acquires a lock under a lease, and
+// writes the key that the lock guards, on the condition that its fencing token is still current. It
+// renews the lease, releases the lock, abandons it, or loses it without noticing.
+//
+// The acquisitions and successful writes are recorded for `../history/locks.ts`, which checks that
+// tokens only increase (I29).
 
 import type { Random } from "@raftkv/core";
 import type { Compare, Key, LeaseCommand, TxnRequest, TxnResponse } from "@raftkv/core/kv";
@@ -7,43 +11,50 @@ import type { FencedWrite, LockHolding } from "../history/mod.ts";
 import type { Marks } from "../observe/marks.ts";
 import { guardedKey, lockKey, only } from "./keyspace.ts";
 
-/** A lock taken. */
+/** An acquisition of a lock. `kv_workload.ts` adds its start and end from the history. */
 export type Taken = Omit<LockHolding, "invoked" | "ended">;
 
-/** The client that uses locks. */
+/** The parts of a client that a `LockUser` needs. */
 export interface LockClient {
   readonly name: string;
-  /** Source of chance. */
+  /** The random generator for the client's choices. */
   readonly random: Random;
-  /** Records the marks that were reached. */
+  /** Counts coverage marks: the situations that a batch of runs must reach. */
   readonly marks: Marks;
-  /** A value that no other write has. */
+  /** Returns a random value to write. */
   value(): Uint8Array;
-  /** Proposes a transaction; null if it was refused or its end is not known. */
+  /**
+   * Sends a transaction. `onEnd` gets null if it failed, was refused, or has an unknown outcome.
+   */
   txn(
     branches: TxnRequest,
     onEnd?: (committed: TxnResponse | null, operation: number) => void,
   ): void;
-  /** Proposes something about a lease; null if none lives. */
+  /**
+   * Sends a lease command. `onEnd` gets the id after a successful grant or renewal, or else null.
+   */
   lease(command: LeaseCommand, onEnd?: (lease: number | null) => void): void;
 }
 
-/** The locks of one client; it acquires one at a time. */
+/** The locking behaviour of one client, which uses one lock at a time. */
 export class LockUser {
-  /** Every lock that it held. */
+  /** All successful acquisitions so far. */
   readonly holdings: Taken[] = [];
-  /** Writes under locks. */
+  /** All writes that succeeded under a lock. */
   readonly writes: FencedWrite[] = [];
   readonly #client: LockClient;
   #held: { readonly lock: Key; readonly token: number; readonly lease: number } | null = null;
   #isTaking = false;
 
-  /** Begins without a lock. */
+  /** Creates an instance that holds no lock. */
   constructor(client: LockClient) {
     this.#client = client;
   }
 
-  /** Does the next thing about a lock. */
+  /**
+   * Tries to acquire a lock if the client holds none. Otherwise it writes, renews the lease,
+   * releases the lock or abandons it, at random.
+   */
   act(): void {
     const { random } = this.#client;
     if (this.#isTaking) return;

@@ -1,5 +1,7 @@
-// Records each entry of the log when the first node applies it, and finds the request behind each
-// command.
+// Observes a simulated run, and records each command of the log when the first node applies it. At
+// the end of the run, `kv_workload.ts` calls `journal`, which matches each command with the client
+// operation that requested it. The checks in `../history/` compare that journal with what the
+// clients were told.
 
 import {
   type CommandResult,
@@ -19,10 +21,12 @@ interface Written {
   readonly audit: AuditRecord | null;
 }
 
-/** The log of one run. */
+/** Records the log of one run. */
 export class LogRecorder implements Partial<SimulationObserver> {
   readonly #written: Written[] = [];
-  /** Clients that sent exactly these bytes, in the order of sending. */
+  /**
+   * The ids of the operations that sent each payload, in the order of sending. The key is Base64.
+   */
   readonly #askers = new Map<string, number[]>();
   readonly #own: ReadonlySet<string>;
   readonly #world: Cluster<CommandResult>;
@@ -30,16 +34,18 @@ export class LogRecorder implements Partial<SimulationObserver> {
   #audit: AuditRecord | null = null;
 
   /**
-   * Begins empty.
+   * Creates an empty record.
    *
-   * @param own Commands that the world proposes itself.
+   * @param own The commands that the simulator proposes itself, which belong to no client.
    */
   constructor(world: Cluster<CommandResult>, own: readonly Uint8Array[]) {
     this.#world = world;
     this.#own = new Set(own.map(textOf));
   }
 
-  /** An operation is about to be proposed, for the first time or again. */
+  /**
+   * Notes that an operation's payload is about to be proposed, for the first time or as a retry.
+   */
   onAsked(operation: number, payload: Uint8Array): void {
     const text = textOf(payload);
     const askers = this.#askers.get(text);
@@ -59,7 +65,7 @@ export class LogRecorder implements Partial<SimulationObserver> {
     this.#written.push({ entry, result: result as CommandResult, audit: this.#audit });
   }
 
-  /** Returns the log, with the operations of `history` beside their commands. */
+  /** Returns the log, with each command attributed to its operation in `history`. */
   journal(history: readonly KvOperation[]): JournalEntry[] {
     const answered = new Map<number, number>();
     for (const { id, outcome } of history) {
@@ -82,8 +88,9 @@ export class LogRecorder implements Partial<SimulationObserver> {
   }
 
   /**
-   * Returns one of several equal requests, one without an answer if possible: they differ only in
-   * their times, so the first request gets the first entry.
+   * Returns the operation for an entry whose index is in no response, or `NOBODY` if no operation
+   * sent that payload. Several operations may have sent the same bytes. They differ only in their
+   * times, so the earliest one that has no entry yet is chosen, preferably one of unknown outcome.
    */
   #askerOf(
     text: string,

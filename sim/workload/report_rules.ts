@@ -1,7 +1,10 @@
-// I53: A version of the state begins only when all members report that they support it.
+// Checks two rules about what members report to the leader: the state version that they support,
+// and their memory quota. `kv_workload.ts` adds this observer to each run.
 //
-// I54: A full store takes no new key. The limit is the leader's own quota, or the largest quota
-// that the state has had in this term if that is lower.
+// I53: The state machine moves to a new version only when all members report that they support it.
+//
+// I54: A full store accepts no new key. The limit is the leader's own quota, or the largest quota
+// that the replicated state has recorded during this term, whichever is lower.
 //
 // A violation:
 // 1. A and B are upgraded, while C still reports the old version.
@@ -9,10 +12,10 @@
 // 3. C cannot apply the entries that follow. That breaks I53.
 //
 // Exceptions:
-// - Versions up to 2 are not checked. The first use of a feature begins version 2, without any
-//   report.
-// - I54 is not checked under a leader without a quota of its own. It may admit commands before it
-//   has applied the quotas of the others.
+// - Versions up to 2 are not checked. The first use of a feature of version 2 moves the state to
+//   that version, without any report.
+// - I54 is not checked under a leader that has no quota of its own. Such a leader may admit
+//   commands before it has applied the entry with the quotas of the others.
 
 import { invariant } from "@raftkv/core";
 import { type CommandResult, type KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
@@ -22,7 +25,7 @@ import type { Marks } from "../observe/marks.ts";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { SimulationObserver } from "../observe/observer.ts";
 
-/** The mark of an upgrade in the middle of a run. */
+/** The coverage mark for an upgrade of the state from version 2 in the middle of a run. */
 export const UPGRADE_MARK = "a store with tokens or Deno KV was upgraded";
 
 /** Checks each entry at the first node that applies it. */
@@ -31,12 +34,12 @@ export class ReportRules implements Partial<SimulationObserver> {
   readonly #marks: Marks;
   /** The quota of the leader of each term. */
   readonly #quotas = new Map<number, number>();
-  /** The store after the last entry. */
+  /** The store's figures after the last checked entry. */
   #last = { index: 0, term: 0, version: 0, keys: 0, recordBytes: 0, quotaBytes: Infinity };
   /** The largest quota that the state has had in the term of the last entry. */
   #termQuotaBytes = Infinity;
 
-  /** Begins with nothing seen. */
+  /** Creates a checker that has observed nothing yet. */
   constructor(world: Cluster<CommandResult>, marks: Marks) {
     this.#world = world;
     this.#marks = marks;

@@ -1,28 +1,34 @@
-// Draws the sizes of what clients send, from one to the limit of the store.
+// Draws the sizes of the keys, values and requests that simulated clients send. All clients of a
+// run share one `Sizes`.
+//
+// In a "heavy" run, sizes go up to the limits of the store. Large requests are slow to simulate,
+// because every node copies and hashes each byte many times. A heavy run therefore has a budget of
+// bytes. Once that is spent, it uses the smaller "light" sizes, which other runs use from the
+// start.
 
 import type { Random } from "@raftkv/core";
 import { logUniform } from "../clock/chance.ts";
 
-/** The bytes of requests and replies after which a heavy run goes on with light sizes. */
+/** The budget of a heavy run, in bytes of requests and responses. */
 export const HEAVY_BYTES = 10 << 20;
 
-/** The bytes of the budget that each of many keys takes beside its size. */
+/** The bytes that a request with many keys spends from the budget for each key, beyond its size. */
 export const KEY_COST_BYTES = 1_500;
 
-/** The sizes of one run. Every node copies and hashes each byte many times, hence the budget. */
+/** The source of sizes for one run, with the run's remaining budget. */
 export class Sizes {
   readonly #random: Random;
-  /** The limits that were drawn for, and whether the run presses against each. */
+  /** For each limit used so far, whether this run prefers sizes near that limit. */
   readonly #pressed = new Map<number, boolean>();
   #bytesLeft: number;
 
-  /** Draws up to the limits until `budgetBytes` are spent. */
+  /** Creates a source that is heavy until `budgetBytes` are spent. Pass 0 for a light run. */
   constructor(random: Random, budgetBytes: number) {
     this.#random = random;
     this.#bytesLeft = budgetBytes;
   }
 
-  /** Whether sizes still reach the limits. */
+  /** Whether some budget is left, so that sizes still reach the limits. */
   get isHeavy(): boolean {
     return this.#bytesLeft > 0;
   }
@@ -33,9 +39,12 @@ export class Sizes {
   }
 
   /**
-   * Returns a size from 1 to `limit`, or to `light` without a budget. All orders of magnitude are equally
-   * likely. The bound and the size below it come more often. A heavy run presses against half of the
-   * limits: most of those sizes are above a twentieth of the limit, so that large things meet.
+   * Returns a size from 1 to `limit`, or to at most `light` if no budget is left. All orders of
+   * magnitude are equally likely, except that the upper bound and the size just below it are more
+   * frequent.
+   *
+   * A heavy run picks half of the limits at random. Most sizes for those are above a twentieth of
+   * the limit, so that several large things occur together.
    */
   upTo(limit: number, light: number = limit): number {
     const most = this.isHeavy ? limit : Math.min(limit, light);
@@ -45,7 +54,10 @@ export class Sizes {
     return Math.floor(logUniform(this.#random, { least, most: most + 1 }));
   }
 
-  /** Returns a size for a limit that the store checks at apply: often at it, one below or one above. */
+  /**
+   * Returns a size for a limit that the store checks when it applies a command. In a heavy run, the
+   * size is mostly the limit itself, one less or one more.
+   */
   around(limit: number, light: number): number {
     if (!this.isHeavy || this.#random() < 0.25) return this.upTo(limit, light);
     return limit - 1 + Math.floor(this.#random() * 3);

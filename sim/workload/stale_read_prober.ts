@@ -1,7 +1,11 @@
-// A client that looks for stale reads. An ordinary client seldom reaches a deposed leader before
-// that knows of its successor. This one knows every node that believes to lead: it writes through
-// the latest leader, and once the write is acknowledged it reads from all others. A node that
-// answers without a quorum, or by a lease that has run out, returns the past (I24, I25).
+// A simulated client that provokes stale reads. An ordinary client seldom reaches a deposed leader
+// before that leader learns of its successor. The prober uses the simulator's knowledge of all
+// nodes that believe they lead. It writes through the newest leader, and once the write is
+// acknowledged, it reads from all other nodes.
+//
+// A node that serves such a read without a quorum, or under an expired lease, returns the old
+// value. The checks in `../history/` then report I24 or I25. `kv_workload.ts` starts one prober in
+// each run.
 
 import type { Random } from "@raftkv/core";
 import { type CommandResult, keyToBytes } from "@raftkv/core/kv";
@@ -16,17 +20,19 @@ import { keyOf, only } from "./keyspace.ts";
 
 /** Options of a prober. */
 export interface StaleReadProberOptions {
-  /** The cluster that it distrusts. */
+  /** The cluster to probe. */
   readonly world: Cluster<CommandResult>;
-  /** Source of chance that nothing else draws from. */
+  /** The workload's random generator, which the cluster and the faults do not use. */
   readonly random: Random;
-  /** Records the marks that were reached. */
+  /** Counts coverage marks: the situations that a batch of runs must reach. */
   readonly marks: Marks;
-  /** Carries its requests. */
+  /** Delivers the prober's requests, and records them in the history. */
   readonly requests: ClientRequests;
 }
 
-/** Marks that a batch of runs must reach. */
+/**
+ * The coverage mark for a read at a deposed leader right after its successor acknowledged a write.
+ */
 export const STALE_READ_MARK = "a deposed leader was asked right after another's write";
 
 /** A client that reads from deposed leaders. */
@@ -65,7 +71,8 @@ export class StaleReadProber {
     const [latest, ...deposed] = world.leaders().map(({ id }) => world.node(id));
     if (latest === undefined) return;
     if (deposed.length > 0) {
-      // Rounds that were open when the write came: later requests must not be taken for them.
+      // These reads open a round of leadership confirmation before the write. A deposed leader must
+      // not use that round to confirm the reads that follow the write.
       for (const node of deposed) this.#read(node);
       this.#write(latest);
     } else if (random() < IDLE_RATE) this.#read(latest);
@@ -127,7 +134,10 @@ const KEY = keyOf("hot/0");
  * at which the old leader learns of it.
  */
 const LOOK_MS_MEAN = 20;
-/** In how many looks it reads at the only leader. */
+/** The probability that a probe sends a read when only one node believes that it leads. */
 const IDLE_RATE = 1 / 50;
-/** The limit of open requests. Those at a node that is cut off must leave room to ask others. */
+/**
+ * The limit of open requests. It is high enough that requests stuck at an isolated node leave room
+ * for requests to other nodes.
+ */
 const OPEN_MAX = 24;

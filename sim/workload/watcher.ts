@@ -1,5 +1,9 @@
-// A client that follows the store: from node to node, slow or fast, through failures, snapshots and
-// compactions.
+// A simulated client that follows one watch. It polls a node's state machine with the store's real
+// `WatchCursor`, slowly or quickly. It reconnects to a random node when its node crashes, and at
+// times without cause. So the watch has to resume across failures, snapshots and compactions.
+//
+// `kv_workload.ts` creates the watchers, and `../history/watch.ts` checks the messages that they
+// record (I27).
 
 import type { Random } from "@raftkv/core";
 import {
@@ -19,20 +23,20 @@ import type { Marks } from "../observe/marks.ts";
 export interface WatcherOptions {
   /** The cluster. */
   readonly world: Cluster<CommandResult>;
-  /** Source of chance that nothing else draws from. */
+  /** The workload's random generator, which the cluster and the faults do not use. */
   readonly random: Random;
-  /** Records the marks that were reached. */
+  /** Counts coverage marks: the situations that a batch of runs must reach. */
   readonly marks: Marks;
-  /** The next moment of the history. */
+  /** Returns a new moment of the history, which orders a message among the clients' operations. */
   readonly moment: () => Moment;
 }
 
-/** Range and first revision. */
+/** What a watcher watches, from which revision, and how often it polls. */
 export interface WatcherPlan extends WatchScope {
   readonly name: string;
   /** The first requested revision. */
   readonly revision: number;
-  /** The mean time between two looks, in milliseconds. */
+  /** The mean time between two polls, in milliseconds. */
   readonly pauseMs: number;
 }
 
@@ -42,13 +46,13 @@ export class Watcher {
   readonly #plan: WatcherPlan;
   readonly #messages: WatchedMessage[] = [];
   #cursor: WatchCursor;
-  /** The first revision that the client has not received: it resumes there. */
+  /** The first revision that the client has not received. The watch resumes from this revision. */
   #untold: number;
   #node: SimulatedNode<CommandResult> | null = null;
   #life = 0;
   #isOver = false;
 
-  /** Begins to follow. */
+  /** Creates the watcher, and schedules its first poll. */
   constructor(plan: WatcherPlan, options: WatcherOptions) {
     this.#options = options;
     this.#plan = plan;
@@ -57,7 +61,10 @@ export class Watcher {
     this.#lookLater();
   }
 
-  /** Takes all that is left from a machine that has everything, and ends. */
+  /**
+   * Ends the watch, and returns its record. It first reads the remaining events from `machine`,
+   * which must have applied the whole log.
+   */
   finish(machine: StateMachine<unknown>): WatchRecord {
     this.#isOver = true;
     const source = machine as unknown as WatchSource;
@@ -93,7 +100,9 @@ export class Watcher {
     if (bookmark !== null) this.#note(bookmark, node.id);
   }
 
-  /** Goes to some node, perhaps one that has not come as far as this watch. */
+  /**
+   * Connects to a random running node, which may be behind the revision that the watch has reached.
+   */
   #connect(): void {
     const { world, random, marks } = this.#options;
     const up = world.nodes.filter(({ isUp }) => isUp);
@@ -125,5 +134,8 @@ export class Watcher {
 }
 
 const NOTICES_MAX = 16;
-/** Few, so that a revision is often read in several looks, with a crash or a compaction between. */
+/**
+ * The most work that the cursor may do in one call. It is small, so that reading one revision often
+ * takes several polls, with a crash or a compaction between them.
+ */
 const LOOK_STEPS = 16;
