@@ -1,4 +1,16 @@
-// Roles, tokens and bound certificates that are created, narrowed and revoked.
+// The workload that tests access control (I43): an acknowledged change of a role or a token takes
+// effect at once, and stays in effect. `workload.ts` explains how workloads run.
+//
+// Each step creates a role, and a token or a client certificate with that role. It then narrows the
+// role, revokes the credential, or leaves both alone. It reads a key with the credential before and
+// after that. The final check repeats the read for the most recent credentials.
+//
+// A violation:
+// 1. The revocation of a token is acknowledged.
+// 2. A read with that token succeeds.
+//
+// Exceptions:
+// - A `fetch` may send a change twice, and the store may then refuse the second copy.
 
 import { assertEquals } from "@std/assert";
 import { connect, type ConnectOptions, KvError } from "@raftkv/client";
@@ -8,14 +20,16 @@ import type { Workload } from "./workload.ts";
 const KEY = "own/guarded";
 const KEPT_MAX = 6;
 
-/** A token or a certificate with a role of the same name, and the answer that it must get. */
+/**
+ * A token or certificate, whose role has the same name, and the expected result of a read with it.
+ */
 interface Grant {
   readonly name: string;
   readonly credentials: Pick<ConnectOptions, "token" | "tls">;
   readonly answer: "allowed" | "permission_denied" | "unauthenticated";
 }
 
-/** An acknowledged change of access holds at once, and from then on. */
+/** The workload of roles, tokens and client certificates. */
 export const ACCESS: Workload = {
   rule: "access",
   users: 3,
@@ -58,7 +72,11 @@ export const ACCESS: Workload = {
   },
 };
 
-/** Accepts the refusal of a change that a browser's `fetch` has sent twice, if the client says `unknown`. */
+/**
+ * Returns an error handler that ignores the refusal `code` if it may be the response to a second
+ * copy of the request. A browser's `fetch` can send such a copy. The handler ignores the error only
+ * if the client has no `fetchOnce`, and reports the outcome as `unknown`.
+ */
 function secondCopy(user: User, code: KvError["code"]): (error: unknown) => null {
   return (error) => {
     const isInDoubt = error instanceof KvError && error.code === code &&
@@ -70,7 +88,7 @@ function secondCopy(user: User, code: KvError["code"]): (error: unknown) => null
 
 async function check(user: User, { name, credentials, answer }: Grant): Promise<void> {
   const { token: _, fetch: send, ...common } = user.options.connect;
-  // The user's own connections have no certificate.
+  // The user's own `fetch` presents no certificate, so a read with a certificate cannot use it.
   const transport = send === undefined || credentials.tls !== undefined ? {} : { fetch: send };
   await using kv = connect({ ...common, ...transport, ...credentials });
   const got = await kv.get(KEY).then(() => "allowed", (error) => {

@@ -1,4 +1,8 @@
-// Bursts of additions to hot counters, by `increment` and by the `sum` of Deno KV.
+// The workload that tests that each addition to a counter counts exactly once (I22). Each step
+// sends a burst of concurrent additions to a shared counter, by `increment` or by the `sum` of Deno
+// KV. A burst may exceed the 64 writes that a client sends at a time.
+//
+// `checkers/tally.ts` checks the counts, and `workload.ts` explains how workloads run.
 
 import type { KvU64 } from "@raftkv/denokv";
 import { allEnded } from "./checkers/failures.ts";
@@ -7,7 +11,7 @@ import type { Workload } from "./workload.ts";
 
 const KEY = "own/counter";
 
-/** Each addition counts once, also beyond the 64 writes that a client sends at a time. */
+/** The workload of counters. */
 export const COUNTERS: Workload = {
   rule: "exactlyOnce",
   users: 3,

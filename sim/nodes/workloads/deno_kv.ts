@@ -1,4 +1,9 @@
-// A program for Deno KV. On real processes, Deno's own client runs it too.
+// The workload that tests the Deno KV API: watches, atomic writes and lists. Each step writes a
+// "folder", a group of keys with the same first part, and waits until a watch reports the write.
+// `checkers/ledger.ts` checks every value that the watch or a list returns.
+//
+// `DENO_KV` runs the step with `@raftkv/denokv`. The endurance tests run the same step, `visit`,
+// with Deno's own client against real processes.
 
 import { AssertionError } from "@std/assert";
 import type { Value } from "@raftkv/client";
@@ -9,7 +14,7 @@ import type { Draw } from "./draw.ts";
 import { type Contents, digestOf, type Ledger } from "./checkers/ledger.ts";
 import type { Workload } from "./workload.ts";
 
-/** `@raftkv/denokv`. */
+/** The workload of Deno KV, with `@raftkv/denokv` as its client. */
 export const DENO_KV: Workload = {
   rule: "watch",
   users: 3,
@@ -23,12 +28,12 @@ export const DENO_KV: Workload = {
   }),
 };
 
-/** The client of a visit. */
+/** The options of `visit`. */
 export interface Visit {
   readonly ledger: Ledger;
   readonly draw: Draw;
   readonly valueBytesMax: number;
-  /** Whether the client may apply a write without a check twice. */
+  /** Whether the client may retry a write that has no check, so that it takes effect twice. */
   readonly mayRepeat: boolean;
 }
 
@@ -65,7 +70,10 @@ export async function visit(kv: DenoKv, { ledger, draw, ...client }: Visit): Pro
   await ledger.read({ prefix: storeKeyOf([folder]) }, () => Array.fromAsync(list).then(contentsOf));
 }
 
-/** Returns bytes up to the limit, or a value that stays below it in V8's wider encoding. */
+/**
+ * Returns bytes of at most `bytesMax`, or any value of a third of that size. The margin allows for
+ * V8's serialization, which can take more bytes.
+ */
 function drawValue(draw: Draw, bytesMax: number): Value {
   if (draw.chance(0.5)) return draw.value(Math.floor(bytesMax / 3));
   return new TextEncoder().encode(draw.text(draw.size(bytesMax)));

@@ -1,4 +1,5 @@
-// Seeded choices of the programs: numbers, keys and values from one byte to a limit.
+// The source of randomness for the workloads in this folder. It draws numbers, names and values
+// from a seed, so that a run can be repeated. Sizes range from one byte to a given limit.
 
 import type { Value } from "@raftkv/client";
 import { pcg32, type Random } from "@raftkv/core";
@@ -6,7 +7,7 @@ import { pcg32, type Random } from "@raftkv/core";
 /** Characters that JSON escapes or that take several bytes: 12 bytes in UTF-8. */
 const AWKWARD = '"\\\né€🦕';
 
-/** One sequence of choices. */
+/** A seeded sequence of random choices. */
 export class Draw {
   readonly random: Random;
   readonly #isSmall: boolean;
@@ -17,7 +18,10 @@ export class Draw {
     this.random = pcg32(seed);
   }
 
-  /** Returns a sequence of its own for a concurrent task, whose timing then changes no other. */
+  /**
+   * Returns a separate sequence for a concurrent task, so that the task's timing does not change
+   * the choices of other tasks.
+   */
   fork(): Draw {
     return new Draw(this.between(0, 2 ** 32 - 1), { isSmall: this.#isSmall });
   }
@@ -35,7 +39,7 @@ export class Draw {
     return items[this.between(0, items.length - 1)] as T;
   }
 
-  /** Returns one of the items, each as often as its whole weight says. */
+  /** Returns one of the items, with a probability proportional to its weight, an integer. */
   weighted<T>(items: readonly (readonly [weight: number, item: T])[]): T {
     return this.pick(items.flatMap(([weight, item]) => Array<T>(weight).fill(item)));
   }
@@ -45,12 +49,15 @@ export class Draw {
     return items.flatMap(() => rest.splice(this.between(0, rest.length - 1), 1));
   }
 
-  /** Returns the largest size that it draws for a limit. */
+  /** Returns the largest value that `size(max)` can return. */
   limit(max: number): number {
     return this.#isSmall ? Math.floor(Math.sqrt(max)) : max;
   }
 
-  /** Returns a size from 1 to `max`: each order of magnitude equally often, and at times `max`. */
+  /**
+   * Returns a size from 1 to `limit(max)`. Each order of magnitude is equally likely, and 4% of the
+   * calls return the limit itself.
+   */
   size(max: number): number {
     const limit = this.limit(max);
     return this.chance(0.04) ? limit : Math.floor(limit ** this.random());
@@ -75,7 +82,7 @@ export class Draw {
     return this.chance(0.7) ? text : new TextEncoder().encode(text).fill(0xfe, 0, 1);
   }
 
-  /** Returns a text, bytes or a JSON array that the store keeps in at most this size. */
+  /** Returns a text, bytes or a JSON array that takes at most `bytesMax` bytes in the store. */
   value(bytesMax: number): Value {
     const item = { name: this.word(), tags: [this.between(0, 999), true, null] };
     const itemsMax = Math.floor((bytesMax - 1) / (JSON.stringify(item).length + 1));

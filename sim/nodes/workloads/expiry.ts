@@ -1,10 +1,15 @@
-// Keys that expire, by the `ttl` of the client and by the `expireIn` of Deno KV.
+// The workload that tests the expiry of keys (I28). Each step writes a key with the `ttl` of the
+// client library or with the `expireIn` of Deno KV. If the key is short-lived, the step reads it
+// until it is gone.
+//
+// `checkers/ledger.ts` reports a key that expires early. A key that never expires blocks its step,
+// so the workload stops making progress. `workload.ts` explains how workloads run.
 
 import { revisionOf, storeKeyOf } from "../clients/deno_kv_client.ts";
 import { contentsOf } from "./checkers/ledger.ts";
 import type { Workload } from "./workload.ts";
 
-/** The ledger fails a key that goes early; a key that never goes stops the progress. */
+/** The workload of expiring keys. */
 export const EXPIRY: Workload = {
   rule: "lease",
   users: 6,
@@ -12,7 +17,7 @@ export const EXPIRY: Workload = {
   create: ({ ledger, dateErrorMs = 0 }) => ({
     async step(user) {
       const { kv, draw } = user;
-      // The long-lived keys pass through snapshots, restarts and backups.
+      // Long-lived keys test that an expiry survives snapshots, restarts and backups.
       const isLongLived = draw.chance(0.5);
       const ttl = isLongLived ? draw.between(10, 300) : 1;
       const [name, value, ttlMs] = [draw.word(), draw.scalar(4_096), 1_000 * ttl];

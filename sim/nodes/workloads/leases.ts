@@ -1,4 +1,16 @@
-// Leases that their clients renew beyond their first term, and then revoke.
+// The workload that tests leases (I28). The keys of a lease exist as long as the client believes
+// that it holds the lease, and a revocation deletes them all. `workload.ts` explains how workloads
+// run.
+//
+// Each step attaches keys to a new lease, and waits while the client renews it, at times for longer
+// than the time to live. The step counts the keys, revokes the lease, and counts again.
+//
+// A violation:
+// 1. A client keeps renewing a lease, and the lease's abort signal has not fired.
+// 2. A count finds that keys of the lease are missing.
+//
+// Exceptions:
+// - If all keys are gone and the signal has fired, the step counts as a failed request.
 
 import { assert, assertEquals } from "@std/assert";
 import { KvError, put } from "@raftkv/client";
@@ -8,7 +20,7 @@ import type { Workload } from "./workload.ts";
 
 const TTL_SECONDS = 3;
 
-/** The keys of a lease stay while the client believes in it, and all go with it. */
+/** The workload of leases. */
 export const LEASES: Workload = {
   rule: "lease",
   users: 3,
@@ -26,7 +38,7 @@ export const LEASES: Workload = {
       });
       await user.sleep(draw.between(0, 1_500 * TTL_SECONDS));
       const count = await kv.count({ prefix });
-      // The timer that aborts the signal may be due behind this response.
+      // The timer that aborts the signal may be due, but not have run yet. Let it run first.
       await user.sleep(1);
       if (count === 0 && lease.signal.aborted) throw noResponse(lease.signal.reason);
       assert(count === length, `Lease ${lease.id} has ${count} of its ${length} keys`);

@@ -1,4 +1,16 @@
-// A counter that only a lock protects, in each protocol that has locks.
+// The two workloads that test locks. `workload.ts` explains how workloads run.
+//
+// I29: Only the current holder of a lock can write under it, and fencing tokens only increase.
+// `LOCKS` tests this with a counter that nothing but a lock protects, in each protocol that has
+// locks.
+//
+// I76: A holder learns that it has lost a lock before a rival acquires the lock. `LOST_LOCKS` tests
+// this by cutting a holder off from the cluster.
+//
+// A violation:
+// 1. A holds the lock, reads 5 from the counter, and stalls until its lock expires.
+// 2. B acquires the lock, and writes 6.
+// 3. A's write of 6 succeeds too, so one addition is lost. That breaks I29.
 
 import type { FencedWrite, Hold, StoreClient } from "../clients/store_client.ts";
 import { check } from "./checkers/failures.ts";
@@ -6,7 +18,10 @@ import { Tally } from "./checkers/tally.ts";
 import { PROTOCOLS, type User } from "./user.ts";
 import type { Scenario, Workload } from "./workload.ts";
 
-/** Two holders at a time would lose an addition, or write with a token that is out of order. */
+/**
+ * Users increment a counter under a lock. Two holders at a time would lose an addition, or write
+ * with tokens that are out of order.
+ */
 export const LOCKS: Workload = {
   rule: "fencing",
   users: 3,
@@ -22,7 +37,10 @@ export const LOCKS: Workload = {
   },
 };
 
-/** The holder of a lock or a leadership is cut off. It must know of its loss before its rival takes over. */
+/**
+ * Each step cuts off the holder of a lock or the winner of an election. The holder must notice its
+ * loss before a rival takes over.
+ */
 export const LOST_LOCKS: Workload = {
   rule: "loss",
   users: 1,
@@ -45,16 +63,21 @@ export const LOST_LOCKS: Workload = {
   }),
 };
 
-/** The seconds for which a lock outlives its holder, and the longest time between its two writes. */
+/**
+ * The timing of a `LockedCounter`. `ttl` is the lock's time to live, in seconds. `holdMsMax` is the
+ * longest pause between a holder's two writes.
+ */
 export interface LockTimes {
   readonly ttl: number;
   readonly holdMsMax: number;
 }
 
-/** One lock and its counter. */
+/**
+ * A counter under a lock. Each step acquires the lock, reads the counter, and increments it twice.
+ */
 export class LockedCounter implements Scenario {
   readonly writes: FencedWrite[] = [];
-  /** The number of times that a user has got the lock. */
+  /** The number of times that any user has acquired the lock. */
   holders = 0;
   lastHolder: User | null = null;
   readonly #key: string;

@@ -1,7 +1,18 @@
-// Keys with numbers, which every protocol writes, reads, counts and watches.
+// The workload that tests strict serializability (I23) through every client protocol. Its users
+// write, read, count and watch keys whose values are unique numbers. `workload.ts` explains how
+// workloads run. `tests/process/load.ts` uses `Numbers` too.
 //
-// Most keys are written once. The final state then shows the fate and the revision of every write, and so
-// judges each outcome, count and watch. One key is overwritten by all, and two change together.
+// Most keys are written only once. The final state therefore shows whether each such write took
+// effect, and at which revision, so every reported outcome, count and watch can be checked against
+// it. In addition, all users overwrite one shared key, and a transaction writes two keys together.
+//
+// A violation:
+// 1. A count of a prefix returns 4 keys at revision 20.
+// 2. The final state contains 5 keys with that prefix that were written at or before revision 20.
+//
+// Exceptions:
+// - A stale count may return any revision, but must be right for that revision. It is not checked
+//   if that revision is older than the ledger (`checkers/ledger.ts`).
 
 import { put } from "@raftkv/client";
 import type { Consistency, Count } from "../clients/store_client.ts";
@@ -15,10 +26,10 @@ const PREFIX = "data/numbers/";
 const SHARED_KEY = `${PREFIX}shared`;
 /** The prefix of the keys that are written once. */
 export const WRITTEN_ONCE = `${PREFIX}once/`;
-/** A count takes one folder, which fits into a page. */
+/** The number of keys in a folder, the prefix that one count covers. They fit into one page. */
 const FOLDER_KEYS = 500;
 
-/** One order of the writes explains every response. */
+/** The workload of numbers. */
 export const NUMBERS: Workload = {
   rule: "serializable",
   users: 6,
@@ -26,7 +37,7 @@ export const NUMBERS: Workload = {
   create: ({ ledger }) => new Numbers(ledger),
 };
 
-/** The numbers of one store. */
+/** The state that the workload's users share, for one store. */
 export class Numbers implements Scenario {
   readonly #ledger: Ledger;
   readonly #counts: (Count & { readonly prefix: string })[] = [];
@@ -91,7 +102,9 @@ export class Numbers implements Scenario {
     if (revision >= this.#ledger.firstRevision) this.#counts.push({ prefix, count, revision });
   }
 
-  /** Watches for a while, and then until the last write of that time has come. */
+  /**
+   * Watches for a random time, and then until the watch has reached the last write known by then.
+   */
   async #watch(user: User): Promise<void> {
     const { client, draw } = user;
     if (client.watch === undefined) return;

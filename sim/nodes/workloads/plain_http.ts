@@ -1,5 +1,14 @@
-// Programs without the client library: raw bodies, and writes that they repeat under an
-// idempotency key.
+// The workload that tests idempotency keys over plain HTTP, without the client library (I22). A
+// repeated write must get the same response as the first, even from a new member or from a store
+// that was restored from a backup. `workload.ts` explains how workloads run.
+//
+// Each step puts a raw body under an idempotency key, and repeats the request. It then makes a
+// stale read with `minRevision`, which must not return an older value. The final check repeats the
+// last write once more.
+//
+// A violation:
+// 1. A put with an idempotency key returns revision 7.
+// 2. The same request goes to another node, and returns revision 8.
 
 import { assertEquals } from "@std/assert";
 import type { PutAnswer } from "@raftkv/client";
@@ -10,12 +19,12 @@ import type { Workload } from "./workload.ts";
 
 const BYTES = "application/octet-stream";
 
-/** A repetition gets the first answer, also from a new member and from a restored backup. */
+/** The workload of plain HTTP requests. */
 export const PLAIN_HTTP: Workload = {
   rule: "exactlyOnce",
   users: 3,
   pauseMs: 1_500,
-  // Only the same token gets the first answer, and the checks at the end have root's.
+  // The store replays a response only to the same token, and the final check runs as root.
   isRoot: true,
   create({ ledger }) {
     let repeatLast = (_: User) => Promise.resolve();

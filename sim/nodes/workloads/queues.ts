@@ -1,4 +1,9 @@
-// Messages that pass competing listeners, whose handlers throw and take long, and which die.
+// The workload that tests the queues of Deno KV (I76, I77). Its users enqueue messages, and run
+// listeners that compete for them. Handlers throw or outlast their lease, and listeners are cut off
+// or die.
+//
+// `checkers/queue_checker.ts` states the rules and checks the deliveries. `workload.ts` explains
+// how workloads run.
 
 import { assertEquals } from "@std/assert";
 import type { Fetch } from "@raftkv/client";
@@ -10,14 +15,17 @@ import type { Workload } from "./workload.ts";
 
 const HOUR_MS = 3_600_000;
 const LEASE_MS = 4_000;
-/** The time of a slow handler, in which another listener can end a lease that is not renewed. */
+/**
+ * The duration of a slow handler. It is long enough for another listener to take over the message
+ * if the lease is not renewed.
+ */
 const SLOW_MS = 1.75 * LEASE_MS;
 const MESSAGES_PER_WRITE_MAX = 50;
-/** The writes of a step, in a usual run and in one that must pass a number of messages. */
+/** The number of writes in a step: `many` while a run is short of its required messages. */
 const WRITES = { few: 2, many: 300 };
 const BACKLOG_MAX = 5_000;
 
-/** Each step enqueues messages beside a listener of its own. */
+/** The workload of queues. Each step enqueues messages while it runs a listener of its own. */
 export const QUEUES: Workload = {
   rule: "queue",
   users: 3,
@@ -38,7 +46,8 @@ export const QUEUES: Workload = {
       },
       async verify(user) {
         await using kv = await user.openKv("own");
-        // A message that was lost twice may wait for an hour, by the clocks of the listeners.
+        // A message that listeners have lost twice may be delayed by an hour, by the listeners'
+        // clocks. So each round here runs a listener whose date is one more hour ahead.
         for (let aheadMs = HOUR_MS; !await isEmpty(kv); aheadMs += HOUR_MS) {
           const end = waitForEmpty(kv, user);
           await allEnded([end, listen(user, { checker, end, isFaulty: false, aheadMs })]);
@@ -68,9 +77,11 @@ interface Listening {
   readonly checker: QueueChecker;
   /** Settles when the listener should stop. */
   readonly end: Promise<void>;
-  /** Whether its first handler may outlast the lease, be cut off, or die with the listener. */
+  /**
+   * Whether the first call of the handler may outlast the lease, be cut off, or kill the listener.
+   */
   readonly isFaulty: boolean;
-  /** The time by which its date is ahead. */
+  /** The time by which the listener's date is set ahead, in milliseconds. */
   readonly aheadMs?: number;
 }
 
@@ -144,7 +155,7 @@ function timed(send: Fetch, { user, listener }: { user: User; listener: Listener
   };
 }
 
-/** Returns a `fetch` that notes the times in which a listener reaches no node. */
+/** Returns a `fetch` that records the periods in which a listener reaches no node. */
 function notingOutages(send: Fetch, { user, listener }: { user: User; listener: Listener }): Fetch {
   let outage: Span | undefined;
   return async (url, init) => {
@@ -167,13 +178,19 @@ async function isEmpty(kv: DenoKv): Promise<boolean> {
   return ready + delayed + running === 0;
 }
 
-/** Waits until the queue is empty, or a listener has had the time to end the leases of dead ones. */
+/**
+ * Waits until the queue is empty, but at most for three lease times. That is enough for a listener
+ * to end the leases of dead listeners.
+ */
 async function waitForEmpty(kv: DenoKv, user: User): Promise<void> {
   const endMs = user.nowMs() + 3 * LEASE_MS;
   while (user.nowMs() < endMs && !await isEmpty(kv)) await user.sleep(300);
 }
 
-/** Returns the lost attempts of each message that was given up. */
+/**
+ * Returns the ids of the messages that the queue gave up on, each with the number of attempts that
+ * listeners lost. It checks that exactly these messages were written to their `keysIfUndelivered`.
+ */
 async function failedIn(
   kv: DenoKv,
   { mayHaveExpired }: { readonly mayHaveExpired: boolean },

@@ -1,11 +1,14 @@
-// Puts, reads and deletions of a few keys that all users share, with keys and values up to their
-// limits.
+// Two workloads that use a few shared keys as registers, to test that reads see the latest write
+// (I23). Each step puts or deletes one key, and then reads one. The keys include one of the
+// greatest length, and one with characters that a URL must escape.
+//
+// `checkers/ledger.ts` checks the reads, and `workload.ts` explains how workloads run.
 
 import { LIMITS } from "@raftkv/core";
 import { contentsOf } from "./checkers/ledger.ts";
 import type { Workload } from "./workload.ts";
 
-/** Many small writes to hot keys. */
+/** Frequent writes of values of up to 1 KiB. */
 export const SMALL_VALUES: Workload = {
   rule: "serializable",
   users: 6,
@@ -13,7 +16,7 @@ export const SMALL_VALUES: Workload = {
   create: registers("data/small/", 1_024),
 };
 
-/** Values of every size. */
+/** Less frequent writes of values of every size, up to the store's limit. */
 export const LARGE_VALUES: Workload = {
   rule: "serializable",
   users: 3,

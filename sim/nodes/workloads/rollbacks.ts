@@ -1,5 +1,8 @@
-// I60: A rollback restores the exact values of a revision, and the time of a write finds its
-// revision. The workload overwrites a prefix of its own, and rolls it back.
+// I60: A rollback restores the exact values of a revision. A lookup of the revision at the time of
+// a write returns that write's revision or a later one.
+//
+// Each step of this workload writes keys under a prefix of its own, changes them, and rolls the
+// prefix back. `workload.ts` explains how workloads run.
 //
 // A violation:
 // 1. A client writes some keys, and notes the revision.
@@ -7,8 +10,8 @@
 // 3. One of the keys is still missing.
 //
 // Exceptions:
-// - A time may find a wrong revision once wrong clocks may have decided the store's date. After
-//   their correction, the date of a revision can lie in the future.
+// - The lookup by time may be wrong once wrong clocks may have determined the store's date. After
+//   the clocks are corrected, the date of a revision can lie in the future.
 
 import { assert, assertEquals } from "@std/assert";
 import { type Client, put } from "@raftkv/client";

@@ -1,4 +1,14 @@
-// Lists as lines, folders, searches and differences over the keys of the other workloads.
+// The workload that tests the routes for browsing the store (I23): all views of one revision must
+// agree, even while other workloads keep writing. `workload.ts` explains how workloads run.
+//
+// Each step lists the keys of the other workloads at one revision, as newline-delimited JSON. It
+// compares that list with the responses of `/v1/folder`, `/v1/search`, `/v1/diff` and `/v1/changes`
+// for the same revision.
+//
+// A violation:
+// 1. The list at revision 20 contains 5 keys under a prefix.
+// 2. Another workload adds a key under that prefix.
+// 3. `/v1/folder` at revision 20 counts 6 keys.
 
 import { assert, assertEquals } from "@std/assert";
 import type {
@@ -15,7 +25,7 @@ import type { Workload } from "./workload.ts";
 const PREFIX = "data/";
 const LIMIT = 50;
 
-/** All views of one revision agree, while the store moves on. */
+/** The workload of scans. It only reads. */
 export const SCANS: Workload = {
   rule: "serializable",
   users: 3,
@@ -32,7 +42,8 @@ export const SCANS: Workload = {
         assertEquals(count, keys.filter(({ key }) => key.startsWith(prefix)).length, prefix);
       }
 
-      // No value has a slash, so the search reads them all and finds only keys.
+      // The search text contains a slash, and no value does. So the search has to read the values,
+      // but only keys can match.
       const number = user.draw.between(0, 200);
       const [text, start, flags] = number % 2 === 0
         ? [`/${number}`, PREFIX.length, ""]

@@ -1,7 +1,18 @@
-// Programs that make only one kind of call, for as long as they live. No other request teaches their
-// clients the members, and each must go on when the node that it began with is gone.
+// I78: A client fails over to other members, whichever kind of call it makes. A "specialist" is a
+// program that makes only one kind of call, such as a watch, for its whole life. Its client cannot
+// learn the member list through other requests.
 //
-// A probe writes the number of a round to all that they follow, and waits until each has reported it.
+// To test for progress, `probe` starts a new round. It writes the round's number to the keys and
+// the queue that the specialists follow, and waits until each has reported that number.
+// `../clients/failover.ts` and the endurance tests take nodes away between probes.
+//
+// A violation:
+// 1. A program only watches a key, through node A.
+// 2. A is shut down for good, while a majority keeps serving.
+// 3. The program does not report the next round within `PROGRESS_MS_MAX`.
+//
+// Exceptions:
+// - A program that the caller has deleted from `users` need not make progress.
 
 import { check, isExpected } from "./checkers/failures.ts";
 import type { User } from "./user.ts";
@@ -9,19 +20,22 @@ import type { User } from "./user.ts";
 const KEY = "own/round";
 const TTL_SECONDS = 3;
 
-/** The time in which a client must find a node that serves: a watch waits 15 s at a silent one. */
+/**
+ * The time within which a client must find a serving node. It allows for the 15 s that a watch
+ * waits at a silent node.
+ */
 const PROGRESS_MS_MAX = 30_000;
 
-/** The time in which a client that makes progress learns of a new member. */
+/** The time within which a client that is making progress must learn of a new member. */
 export const LEARN_MS = 6_000;
 
 interface Rounds {
-  /** Returns the present round, to a program that reads no key. */
+  /** Returns the number of the current round, for programs that read no key. */
   readonly current: () => number;
   readonly report: (round: number | null | undefined) => void;
 }
 
-/** The calls. Each is made again when it ends or fails. */
+/** The call of each specialist. A specialist repeats its call whenever the call ends or fails. */
 const CALLS = {
   async "watch"({ kv }, { report }) {
     for await (const event of kv.watch<number>({ key: KEY })) {
@@ -52,12 +66,16 @@ const CALLS = {
 
 /** One program for each kind of call. */
 export class Specialists<U extends User> implements AsyncDisposable {
-  /** The programs by their calls. One that is deleted here owes no more progress. */
+  /** The programs, by the names of their calls. Delete one to exempt it from later probes. */
   readonly users = new Map<string, U>();
   readonly #reported = new Map<string, number>();
   #round = 0;
 
-  /** @param onError Takes each error that faults do not always explain. */
+  /**
+   * Starts the programs.
+   *
+   * @param onError Receives each error that is not among those expected under faults.
+   */
   constructor(createUser: () => U, onError: (error: unknown) => void) {
     for (const [name, call] of Object.entries(CALLS)) {
       const user = createUser();
@@ -79,7 +97,7 @@ export class Specialists<U extends User> implements AsyncDisposable {
       const behind = [...this.users.keys()].filter((name) => this.#roundOf(name) < round);
       if (behind.length === 0) return;
       check.failover(user.nowMs() < endMs, `No progress of: ${behind.join(", ")}`);
-      // A watch that has not begun misses a write.
+      // Write on every iteration, because a watch that is not yet established misses a write.
       await user.kv.put(KEY, round);
       await database.atomic().set([KEY], round).enqueue(round).commit();
       await user.sleep(1_000);
@@ -102,7 +120,10 @@ export class Specialists<U extends User> implements AsyncDisposable {
   }
 }
 
-/** Reports each round that a lock or a lease outlives by its time to live, until it is lost. */
+/**
+ * Reports progress for a program that holds a lock or a lease, until it loses it. A round counts if
+ * the hold lasts for a whole time to live after the round began, which requires a renewal.
+ */
 async function hold(
   held: { readonly signal: AbortSignal },
   { user, current, report }: Rounds & { readonly user: User },

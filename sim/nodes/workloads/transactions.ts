@@ -1,4 +1,15 @@
-// Transactions that replace all keys of a folder, up to the limits of operations, bytes and answers.
+// The workload that tests the atomicity of transactions (I30): no reader sees half of a
+// transaction, not even in a list that takes several pages. `workload.ts` explains how workloads
+// run.
+//
+// Each step replaces all keys of a "folder", a prefix with a fixed number of keys, in one
+// transaction, and then lists the folder. The transactions reach the limits on operations, request
+// size and response size.
+//
+// A violation:
+// 1. A client reads the first page of a folder.
+// 2. Another client replaces all keys of the folder.
+// 3. The second page contains the new values.
 
 import { assert } from "@std/assert";
 import { put, range, type StoredEntry } from "@raftkv/client";
@@ -6,10 +17,13 @@ import { LIMITS } from "@raftkv/core";
 import { type Contents, contentsOf } from "./checkers/ledger.ts";
 import type { Workload } from "./workload.ts";
 
-/** The old and the new values of a folder, with their keys, fill the answer of a transaction. */
+/**
+ * The largest total size of a folder's values. The old and the new values, with their keys, then
+ * nearly fill the response of a transaction.
+ */
 const FOLDER_BYTES_MAX = LIMITS.commitAnswerBytesMax / 2 - 16_384;
 
-/** A list in pages never shows half of a transaction. */
+/** The workload of transactions. */
 export const TRANSACTIONS: Workload = {
   rule: "atomic",
   users: 3,
@@ -44,7 +58,7 @@ export const TRANSACTIONS: Workload = {
   }),
 };
 
-/** Returns the contents of a folder, which one transaction must have written. */
+/** Asserts that one transaction wrote all the entries, and returns them as `Contents`. */
 function whole(entries: readonly StoredEntry[]): Contents {
   const revisions = new Set(entries.map(({ modRevision }) => modRevision));
   assert(

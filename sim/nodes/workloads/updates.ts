@@ -1,4 +1,8 @@
-// Concurrent updates of one document, which counts them.
+// The workload that tests `kv.update`, the client's read-modify-write loop: no update is lost or
+// applied twice (I22). Each step runs concurrent updates of one shared document, and each update
+// increments a count in that document.
+//
+// `checkers/tally.ts` checks the count, and `workload.ts` explains how workloads run.
 
 import type { StoredEntry } from "@raftkv/client";
 import { allEnded } from "./checkers/failures.ts";
@@ -8,7 +12,7 @@ import type { Workload } from "./workload.ts";
 
 const KEY = "own/document";
 
-/** No update is lost or made twice. */
+/** The workload of updates. */
 export const UPDATES: Workload = {
   rule: "exactlyOnce",
   users: 3,

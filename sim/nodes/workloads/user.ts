@@ -1,4 +1,6 @@
-// One program that uses a store: its connections, its clock and its chance.
+// A user is one client program, with its connections, its clock and its source of randomness. Each
+// step of a workload gets a user, and reaches the store only through it. The simulator and the
+// tests on real processes supply different `UserOptions`, so the same workloads run in both.
 
 import { type Client, connect, type ConnectOptions, type Fetch, type Timers } from "@raftkv/client";
 import { type DenoKv, openKv } from "@raftkv/denokv";
@@ -9,20 +11,20 @@ import type { StoreClient } from "../clients/store_client.ts";
 import type { Mark } from "../rules.ts";
 import type { Draw } from "./draw.ts";
 
-/** The surroundings of a user, real or virtual. */
+/** The environment of a user, which may be real or simulated. */
 export interface UserOptions {
-  /** The options of its client libraries. */
+  /** The options for the user's client libraries. */
   readonly connect: ConnectOptions & { readonly timers: Timers; readonly timeoutMs: number };
   /** Sends a request without a library. */
   readonly fetch: Fetch;
   readonly draw: Draw;
-  /** Creates its client for the workloads that speak every protocol. */
+  /** Creates `User.client`, which decides the protocol for workloads that can use any protocol. */
   readonly protocol: (user: User) => StoreClient;
-  /** Counts a situation that a batch of runs must reach. */
+  /** Counts a coverage mark: a situation that a batch of runs must reach at least once. */
   readonly hit?: (mark: Mark) => void;
 }
 
-/** The protocols that need nothing but a user. */
+/** The values for `UserOptions.protocol` that need no setup beyond the user itself. */
 export const PROTOCOLS = {
   native: ({ kv, draw }: User): StoreClient => nativeClient(kv, draw.random),
   plain: (user: User): StoreClient => user.plain(),
@@ -30,13 +32,13 @@ export const PROTOCOLS = {
     denoKvClient(user.openKv("data").then((kv) => user.resources.use(kv))),
 } as const;
 
-/** A program. */
+/** One client program. Disposing of it closes its connections. */
 export class User implements AsyncDisposable {
   readonly options: UserOptions;
   readonly draw: Draw;
   readonly kv: Client;
   readonly client: StoreClient;
-  /** Whatever the program has opened, which is closed with it. */
+  /** Everything that the program has opened. It is closed when the user is disposed of. */
   readonly resources: AsyncDisposableStack;
 
   constructor(options: UserOptions, resources = new AsyncDisposableStack()) {
@@ -71,9 +73,12 @@ export class User implements AsyncDisposable {
     return new Promise((resolve) => this.options.connect.timers.after(delayMs, resolve));
   }
 
-  /** Returns a second program whose requests pass `send`, until `death` aborts. It then reaches no node. */
+  /**
+   * Returns a second program that can be cut off from the cluster. Its requests go through `send`
+   * until `death` aborts. After that, each request fails without reaching a node.
+   */
   mortal(death: AbortSignal, send: Fetch = this.options.fetch): User {
-    // No client retries after this status.
+    // Status 400 makes the request fail at once, because no client retries after it.
     const untilDeath: Fetch = (url, init) =>
       death.aborted ? Promise.resolve(new Response("", { status: 400 })) : send(url, init);
     const { tls: _tls, fetchOnce: _fetchOnce, ...shared } = this.options.connect;

@@ -1,4 +1,8 @@
-// Watches of keys, prefixes and ranges that other workloads write, among many that stay quiet.
+// The workload that tests watches (I27). Each step watches a prefix and a range that other
+// workloads write to, and opens up to 100 watches that get few events. The step then makes one last
+// write that matches all its watches. Each watch must deliver every event up to that write.
+//
+// `checkers/watch_checker.ts` checks the events, and `workload.ts` explains how workloads run.
 
 import type { WatchEvent, WatchOptions } from "@raftkv/client";
 import { messageOf } from "../clients/native_client.ts";
@@ -17,7 +21,7 @@ const BUSY_FOLDERS = [
 ];
 const QUIET_WATCHES_MAX = 100;
 
-/** Each watch gets every event up to a last write, which all watches of a step match. */
+/** The workload of watches. */
 export const WATCHES: Workload = {
   rule: "watch",
   users: 6,
@@ -59,7 +63,7 @@ async function follow(
   { checker, lastValue }: { readonly checker: WatchChecker; readonly lastValue: string },
 ): Promise<void> {
   for await (const event of events) {
-    // A compaction has overtaken the watch.
+    // The revisions that the watch needed next were compacted, so it cannot be checked further.
     if (event.type === "reset") return;
     checker.onMessage(messageOf(event));
     if (event.type === "put" && event.entry.value === lastValue) return;

@@ -1,4 +1,10 @@
-// The interface of a workload: a client program, with checks of its responses.
+// The interface of a workload: a client program that uses one feature of the store and checks the
+// responses. `workloads.ts` lists the workloads.
+//
+// A run creates one `Scenario` for each workload. Several users (`user.ts`) then call its `step`
+// concurrently, again and again, while faults are injected. Once the steps have stopped, the run
+// calls `verify` and compares the store with the ledger (`checkers/ledger.ts`), which is the shared
+// record of writes and their outcomes.
 //
 // A workload takes its clock, randomness and connections from its users, so the same code runs on
 // virtual nodes (../clients/load.ts) and on real processes (tests/endurance, tests/process).
@@ -8,34 +14,34 @@ import type { Rule } from "../rules.ts";
 import { contentsOf, type Ledger } from "./checkers/ledger.ts";
 import type { User } from "./user.ts";
 
-/** The prefixes whose keys the ledger checks. Every write to them must go through it. */
+/** The prefixes whose keys the ledger checks. Every write to such a key must use the ledger. */
 export const LEDGER_PREFIXES: readonly string[] = ["data/", "deno/data/"];
 
 /** The prefixes whose keys workloads check themselves. */
 export const OWN_PREFIXES: readonly string[] = ["own/", "deno/own/", "deno/rounds/", "raftkv/"];
 
-/** One kind of program. */
+/** The definition of a workload. */
 export interface Workload<Context = WorkloadContext> {
-  /** The promise that a failed assertion breaks. A checker names its own. */
+  /** The invariant under which a failed plain assertion is reported. A checker names its own. */
   readonly rule: Rule;
   /** The number of concurrent users. */
   readonly users: number;
   /** The mean pause of a user between two steps. */
   readonly pauseMs: number;
-  /** Whether its users have the root token, not one for the prefixes above. */
+  /** Whether the users get the root token, instead of a token for the prefixes above. */
   readonly isRoot?: boolean;
-  /** Creates the state that its users share. */
+  /** Creates the state that the workload's users share in one run. */
   create(context: Context): Scenario;
 }
 
 /** The parts of a run that workloads share. */
 export interface WorkloadContext {
   readonly ledger: Ledger;
-  /** The number of messages that must pass the queue. */
+  /** The least number of messages that the queue workload must enqueue in the run. */
   readonly messages?: number;
-  /** Returns whether the store may have been full so far. */
+  /** Returns whether the store may have been full at any time so far. */
   readonly mayBeFull?: () => boolean;
-  /** The most by which the dates of a majority may be ahead of a user's. */
+  /** The most by which the clocks of a majority may be ahead of a user's clock, in milliseconds. */
   readonly dateErrorMs?: number;
   /** Returns whether the date of the store may have jumped so far, by any amount. */
   readonly hasDateJumped?: () => boolean;
@@ -43,15 +49,15 @@ export interface WorkloadContext {
   readonly certify?: (name: string) => TlsOptions;
 }
 
-/** A workload in a run. */
+/** The state and the actions of a workload in one run. */
 export interface Scenario {
-  /** Makes a few requests and checks their responses. It lets failed requests throw. */
+  /** Makes a few requests, and checks their responses. It throws if a request fails. */
   step(user: User): Promise<void>;
-  /** Checks what the ledger does not, as root, while no step runs. */
+  /** Makes the final checks that the ledger does not cover. It runs as root, while no step runs. */
   verify?(user: User): Promise<void>;
-  /** Whether the run needs another round for it. */
+  /** Whether the workload has work left, so that the run needs another round of steps. */
   isUnfinished?(): boolean;
-  /** Returns its own figures. */
+  /** Returns the workload's statistics, as text for a report. */
   summary?(): string;
 }
 
@@ -63,7 +69,10 @@ export async function createToken({ kv: { auth }, draw }: User): Promise<string>
   return (await auth.createToken(draw.word(), { roles: ["programs"] })).token;
 }
 
-/** Compares the keys of a store with all that was acknowledged, and returns them. */
+/**
+ * Lists the store, checks the result against the ledger, and returns it. It skips the keys under
+ * `OWN_PREFIXES`, and those for which `isForeign` is true.
+ */
 export function compareWithLedger(
   kv: Client,
   ledger: Ledger,

@@ -1,4 +1,6 @@
-// The table of workloads. A new feature adds a file and a row.
+// The table of the workloads that run against whole nodes, in the simulator and in the endurance
+// tests. `workload.ts` explains what a workload is. For a new feature, add a file with its workload
+// and a row here.
 
 import type { Workload } from "./workload.ts";
 import { ACCESS } from "./access.ts";

@@ -1,10 +1,14 @@
-// The two ways in which a step fails: a request fails as faults allow, or a promise is broken.
+// Tells apart the two ways in which a step of a workload can fail. A request may fail, which is
+// often expected under faults. Or a response may violate an invariant, which is always a bug.
+//
+// Workloads and checkers report violations through `check`. The code that runs the workloads uses
+// `isExpected` to decide whether a failed request is acceptable.
 
 import { KvError } from "@raftkv/client";
 import { Failure } from "../../clients/store_client.ts";
 import { type Rule, RULES } from "../../rules.ts";
 
-/** A response that breaks a promise. */
+/** The error for a response that violates an invariant. */
 export class BrokenRule extends Error {
   readonly rule: Rule;
 
@@ -17,14 +21,17 @@ export class BrokenRule extends Error {
 
 type Assertion = (holds: boolean, evidence: string) => void;
 
-/** An assertion for each rule, which throws a {@linkcode BrokenRule}. */
+/**
+ * One assertion for each rule. `check.watch(holds, evidence)`, for example, throws a
+ * {@linkcode BrokenRule} for the rule `watch` unless `holds` is true.
+ */
 export const check = Object.fromEntries(
   (Object.keys(RULES) as Rule[]).map((rule): [Rule, Assertion] => [rule, (holds, evidence) => {
     if (!holds) throw new BrokenRule(rule, evidence);
   }]),
 ) as Readonly<Record<Rule, Assertion>>;
 
-/** The failures that faults and procedures explain for any state machine. */
+/** The error codes that faults and an operator's procedures can cause, with any state machine. */
 export const UNAVAILABLE: ReadonlySet<string> = new Set([
   "no_response",
   "no_leader",
@@ -53,7 +60,7 @@ export function isFailure(error: unknown): error is KvError | Failure {
 /** Whether a correct program must expect this failure under faults, contention and compaction. */
 export function isExpected(error: unknown): boolean {
   if (!isFailure(error)) return false;
-  // So the client reports an administrative request whose response is lost.
+  // This is how the client reports an administrative request whose response was lost.
   const isLost = error.code === "unrecognized" && error.outcome === "unknown";
   return isLost || EXPECTED.has(error.code);
 }
@@ -63,7 +70,11 @@ export function isNotApplied(error: unknown): boolean {
   return isFailure(error) && error.outcome === "not_applied";
 }
 
-/** Waits for all concurrent parts of a step, so that none outlives it. Throws the worst failure. */
+/**
+ * Waits for all concurrent parts of a step, so that none outlives the step. If several parts fail,
+ * it throws the most serious error: first one that is not a failed request, then an unexpected
+ * failure, then an expected one.
+ */
 export async function allEnded(parts: readonly Promise<unknown>[]): Promise<void> {
   const errors = (await Promise.allSettled(parts))
     .flatMap((part) => part.status === "rejected" ? [part.reason] : []);

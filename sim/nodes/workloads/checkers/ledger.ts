@@ -2,8 +2,9 @@
 // lost, no value is invented, and no write takes effect twice. A refused write stays invisible, and
 // a key does not expire early.
 //
-// The ledger records each write and its outcome. The revision in an acknowledgement orders the
-// writes of a key, so no search for an order is needed.
+// Workloads send their writes and reads through a `Ledger`, which records each write with its
+// outcome, and checks each read against those records. The revision in an acknowledgement orders
+// the writes of a key, so no search for a linearization is needed.
 //
 // A violation:
 // 1. A write of a key is acknowledged at revision 7.
@@ -11,11 +12,11 @@
 // 3. The read returns the value of revision 5.
 //
 // Exceptions:
-// - A write without a known outcome stays open until `Ledger.settle` closes it. It may take effect
-//   at any later revision, also after writes that began later.
-// - A key that expires by a date may go early once wrong clocks may have decided the store's date.
-//   That takes wrong clocks at as many hosts as half the voters, or at one host below cluster
-//   version 3.
+// - A write whose outcome is unknown stays "open" until `Ledger.settle` is called. It may take
+//   effect at any later revision, even after writes that began later.
+// - A key that expires at a date may expire early once wrong clocks may have determined the store's
+//   date. That requires wrong clocks on as many hosts as half the voters, or on one host below
+//   cluster version 3.
 
 import { createHash } from "node:crypto";
 import type { StoredEntry, Value } from "@raftkv/client";
@@ -25,19 +26,19 @@ import { BrokenRule, check, isNotApplied } from "./failures.ts";
 /** The effect of a write on one key. */
 export interface Change {
   readonly key: string;
-  /** The new value; a change without one deletes the key. */
+  /** The new value. If it is absent, the write deletes the key. */
   readonly value?: Value;
-  /** The shortest time that the key lives; it does not expire if not given. */
+  /** The least time for which the key must exist, in milliseconds. Default: it never expires. */
   readonly ttlMs?: number;
-  /** Whether it expires by the date of the store, which may jump. */
+  /** Whether the key expires by the store's date, which may jump, rather than by a lease. */
   readonly isDated?: boolean;
 }
 
-/** A value as a reader saw it. */
+/** A value as a reader saw it: its digest, and the revision that wrote it. */
 export interface Version {
   readonly digest: string;
   readonly revision: number;
-  /** The number of writes since the key was created, if the protocol tells it. */
+  /** The number of writes since the key was created, if the reader's protocol reports that. */
   readonly version?: number;
 }
 
@@ -48,27 +49,35 @@ export type Contents = ReadonlyMap<string, Version>;
 export type Matcher = (key: string) => boolean;
 
 interface Write {
-  /** Null for a deletion. */
+  /** The digest of the written value; null for a deletion. */
   readonly digest: string | null;
   readonly expiresAtMs: number;
   readonly isDated?: boolean;
   /** The highest revision that a client knew when the write began. */
   readonly after: number;
-  /** The revision of the acknowledgement, or the reason why there is none. */
+  /**
+   * The revision in the acknowledgement. It is `open` while the outcome is unknown, and `refused`
+   * if the write certainly changed nothing.
+   */
   outcome: number | "open" | "refused";
-  /** The revision at which a reader saw it while no other write could explain that. */
+  /**
+   * The revision at which a reader saw this write's value, if no other write could explain that.
+   */
   seenAt?: number;
 }
 
 interface KeyHistory {
   readonly writes: Write[];
-  /** The latest revision of the key that a client knows of. No later read may be older. */
+  /**
+   * The latest revision of the key that any client knows of. A linearizable read that begins now
+   * must not return an older one.
+   */
   floor: number;
-  /** The number of its writes that may have taken effect. */
+  /** The number of writes that may have taken effect, which is the highest possible `version`. */
   versionMax: number;
 }
 
-/** Returns size and hash of a value as the store keeps it. */
+/** Returns the size and hash of a value, computed from the bytes that the store keeps. */
 export function digestOf(value: Value): string {
   const bytes = value instanceof Uint8Array
     ? value
@@ -76,7 +85,7 @@ export function digestOf(value: Value): string {
   return `${bytes.length} bytes #${createHash("sha256").update(bytes).digest("hex").slice(0, 12)}`;
 }
 
-/** Returns the contents that the entries of a response show. */
+/** Converts the entries of a response to `Contents`. */
 export function contentsOf(entries: readonly (StoredEntry | null)[]): Contents {
   return new Map(
     entries.filter((entry) => entry !== null).map((
@@ -85,11 +94,17 @@ export function contentsOf(entries: readonly (StoredEntry | null)[]): Contents {
   );
 }
 
-/** All writes since the last settlement. Its methods throw for an answer that they cannot explain. */
+/**
+ * The record of all writes since the last call of `settle`. Its methods throw a `BrokenRule` for a
+ * response that the recorded writes cannot explain.
+ */
 export class Ledger {
   /** The highest revision that a client knows of. */
   revision = 0;
-  /** The revision at which the ledger begins. A stale read of an earlier one sees the keys of another load. */
+  /**
+   * The revision at which the ledger begins. A stale read at an earlier revision may see keys that
+   * an earlier set of workloads wrote, and that this ledger does not know.
+   */
   firstRevision = 0;
   readonly #histories = new Map<string, KeyHistory>();
   readonly #lastChecks: (() => void)[] = [];
@@ -101,14 +116,21 @@ export class Ledger {
     this.#hasDateJumped = hasDateJumped;
   }
 
-  /** Lets the next write of these changes take effect again, as Deno's own client may. */
+  /**
+   * Allows the next write of these changes to take effect several times, since Deno's own client
+   * may repeat it.
+   */
   allowRepetitions(changes: readonly Change[]): void {
-    // A version that two open writes explain binds neither, so they explain any number.
+    // `witness` ties a write to a revision only if no other write explains the value. Two equal
+    // open writes are therefore never tied, and can explain any number of repetitions.
     for (const change of [...changes, ...changes]) this.#open(change);
     for (const { key } of changes) this.#historyOf(key).versionMax = Infinity;
   }
 
-  /** Notes a write and its outcome. `send` returns the revision, or null if it changed nothing. */
+  /**
+   * Calls `send`, and records the write and its outcome. `send` returns the write's revision, or
+   * null if the write changed nothing.
+   */
   async write<Revision extends number | null>(
     changes: readonly Change[],
     send: () => Promise<Revision>,
@@ -123,7 +145,7 @@ export class Ledger {
     return revision;
   }
 
-  /** Checks a linearizable read of some keys, or of all keys with a prefix. */
+  /** Calls `send` for a linearizable read of some keys or of a prefix, and checks the result. */
   async read(
     selection: readonly string[] | { readonly prefix: string },
     send: () => Promise<Contents>,
@@ -138,7 +160,10 @@ export class Ledger {
     return contents;
   }
 
-  /** Checks a value of any age: some write must have stored it at that revision. */
+  /**
+   * Checks a value that a client saw, which may be stale: a recorded write must have stored it at
+   * that revision. Later linearizable reads must not return an older value.
+   */
   witness(key: string, found: Version): void {
     const history = this.#historyOf(key);
     const [write, other] = sourcesOf(history, found);
@@ -160,7 +185,7 @@ export class Ledger {
     this.revision = Math.max(this.revision, found.revision);
   }
 
-  /** Checks all keys of a selection as they were at a revision. */
+  /** Checks that `contents` is the complete state of the matching keys at `revision`. */
   witnessAll(
     contents: Contents,
     { matches, revision }: { matches: Matcher; revision: number },
@@ -182,12 +207,12 @@ export class Ledger {
     }
   }
 
-  /** Returns the revision of the last of those, or 0. */
+  /** Returns the highest revision among those that `changes` yields, or 0 if there is none. */
   lastRevisionOf(matches: Matcher): number {
     return this.changes(matches).reduce((last, { revision }) => Math.max(last, revision), 0);
   }
 
-  /** Iterates over the coverage marks that the outcomes of the writes have reached. */
+  /** Yields the coverage marks, the names of situations that runs must reach, for the writes. */
   *marks(): Generator<Mark> {
     for (const { outcome, seenAt } of this.#histories.values().flatMap(({ writes }) => writes)) {
       if (outcome === "refused") yield "a write is reported as not applied";
@@ -197,14 +222,14 @@ export class Ledger {
     }
   }
 
-  /** Runs a check at the next settlement, when the most is known of each write. */
+  /** Defers a check until the next call of `settle`, when the most is known about each write. */
   checkAtEnd(run: () => void): void {
     this.#lastChecks.push(run);
   }
 
   /**
-   * Replaces the recorded writes by contents that were checked. No request may be in progress, not
-   * even inside a node.
+   * Runs the deferred checks, and then replaces the recorded writes by `contents`, which the caller
+   * must have checked. No request may be in progress, not even inside a node.
    */
   settle(contents: Contents): void {
     for (const run of this.#lastChecks.splice(0)) run();
@@ -220,7 +245,7 @@ export class Ledger {
     }
   }
 
-  /** Notes an open write; returns the function that closes it. */
+  /** Records a write as open. Returns the function that records and checks its outcome. */
   #open(
     { key, value, ttlMs = Infinity, isDated = false }: Change,
   ): (outcome: number | null | "refused") => void {
@@ -237,7 +262,7 @@ export class Ledger {
       const { seenAt = outcome } = write;
       const rule = outcome === "refused" ? "phantom" : "exactlyOnce";
       check[rule](seenAt === outcome, `A write of ${key} was seen at ${seenAt}, but is ${outcome}`);
-      // A deletion that changes nothing has read that the key is missing.
+      // A deletion that deletes nothing acts as a read that finds the key missing.
       if (end === null && digest === null) this.#checkFresh(key, { found: undefined, floor });
       if (outcome === "refused") return void history.versionMax--;
       check.serializable(outcome > after, `A write of ${key} got ${outcome} after ${after}`);
@@ -257,6 +282,10 @@ export class Ledger {
     this.#fail(rule, { key, found, problem: `the write of revision ${floor} is lost` });
   }
 
+  /**
+   * Whether the key may be missing: no write of it is known, or it may have been deleted or expired
+   * at or after revision `floor`.
+   */
   #mayBeGone(key: string, floor: number): boolean {
     const nowMs = this.#nowMs();
     return floor === 0 ||
@@ -284,7 +313,7 @@ export class Ledger {
   }
 }
 
-/** Returns the writes that may have stored a version. Each write takes effect at most once. */
+/** Returns the writes that may have stored `found`. Each write takes effect at most once. */
 function sourcesOf({ writes }: KeyHistory, found: Version): Write[] {
   return writes.filter(({ digest, after, outcome, seenAt = found.revision }) =>
     digest === found.digest && after < found.revision &&

@@ -1,7 +1,11 @@
-// I77: A queue loses no message, delivers none that was refused, and gives none up while it has
-// attempts left. A message comes again only if its handler threw or its lease may have ended.
+// I77: A queue loses no message, and delivers no message whose write was refused. It does not give
+// up on a message that has attempts left. It delivers a message again only if the handler threw, or
+// if the listener's lease on the message may have ended.
 //
-// I76: The signal of a delivery aborts before another listener gets the message.
+// I76: The abort signal of a delivery fires before another listener gets the message.
+//
+// The workload in `../queues.ts` reports each write and delivery to a `QueueChecker`, and calls
+// `check` once the queue is empty.
 //
 // A violation:
 // 1. A listener receives a message, and its handler takes longer than the lease.
@@ -11,32 +15,35 @@
 // Exceptions:
 // - A lease may have ended if the first listener has died. It may also have ended if a write or an
 //   outage of either listener took a quarter of the lease.
-// - Repetitions and I76 are not checked once the store may be full, as after `quota` or
-//   `full-disk`. Listeners may then work without claims.
+// - Repeated deliveries and I76 are not checked once the store may be full, as after `quota` or
+//   `full-disk`. Listeners may then handle messages without claiming them in the store.
 
 import { check, isNotApplied } from "./failures.ts";
 
-/** The attempts of each message. */
+/** The number of attempts that each message gets. */
 export const ATTEMPTS = 2;
 
-/** A message. The handler of a poisoned one always throws. */
+/** A message of the workload. The handler always throws for a message with `isPoison`. */
 export interface Message {
   readonly id: number;
   readonly isPoison: boolean;
 }
 
-/** The record of one listener. */
+/** What the workload has observed about one listener. */
 export interface Listener {
   readonly leaseMs: number;
-  /** The last time at which it was seen alive; infinite once it has stopped in order. */
+  /** The last time at which the listener was seen alive; Infinity once it has stopped normally. */
   aliveMs: number;
   /** The time from the first attempt of each write to its success, by its idempotency key. */
   readonly writes: Map<string, Span>;
-  /** The times from a failed request to the next response of any node. Writes then wait unsent. */
+  /**
+   * The periods from a failed request to the next response of any node. The listener's writes wait
+   * unsent during such a period.
+   */
   readonly outages: Span[];
 }
 
-/** A time that may not have ended yet. */
+/** A period of time. `toMs` is Infinity until the period ends. */
 export interface Span {
   readonly fromMs: number;
   toMs: number;
@@ -48,7 +55,7 @@ export interface Delivery {
   readonly atMs: number;
   /** The last time at which the handler found its signal not aborted. */
   heldMs: number;
-  /** Whether the handler has returned. */
+  /** Whether the handler has finished without throwing. */
   isHandled: boolean;
 }
 
@@ -63,7 +70,10 @@ export class QueueChecker {
   acknowledged = 0;
   readonly #fates: Fate[] = [];
 
-  /** Notes a write of new messages, of which the flags say whether each is poisoned. */
+  /**
+   * Creates one message for each flag in `poisoned`, passes the messages to `send`, and records the
+   * outcome of that write. A flag says whether the message's handler will throw.
+   */
   async enqueue(
     poisoned: readonly boolean[],
     send: (messages: readonly Message[]) => Promise<unknown>,
@@ -85,10 +95,11 @@ export class QueueChecker {
   }
 
   /**
-   * Checks all messages, once the queue is empty.
+   * Checks the deliveries of all messages. Call it once the queue is empty.
    *
-   * @param failed The messages that were given up, each with the attempts that its listeners have lost.
-   * @param options `mayBeFull`: whether listeners may have worked without claims.
+   * @param failed The ids of the messages that the queue gave up on, each with the number of
+   *   attempts that ended because a listener lost the message.
+   * @param options `mayBeFull`: whether listeners may have handled messages without claiming them.
    */
   check(failed: ReadonlyMap<number, number>, { mayBeFull }: { readonly mayBeFull: boolean }): void {
     for (const { id, isPoison, outcome, deliveries } of this.#fates) {
@@ -112,7 +123,10 @@ export class QueueChecker {
   }
 }
 
-/** Whether a lease may have ended between two deliveries: a listener has died, or had a slow write. */
+/**
+ * Whether the lease may have ended between two deliveries. That is so if the first listener died,
+ * or if a write or an outage of either listener took at least a quarter of the lease.
+ */
 function mayHaveLapsed(first: Delivery, second: Delivery): boolean {
   const slowMs = first.listener.leaseMs / 4;
   const writes = [first, second].flatMap((

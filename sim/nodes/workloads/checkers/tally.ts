@@ -1,5 +1,6 @@
-// The checker of a counter: Each acknowledged addition counts once, and a refused one does not
-// count. The workload names the invariant that a wrong count breaks.
+// Checks a counter: each acknowledged addition counts exactly once, and a refused one does not
+// count. The workloads of counters, updates and locks use it. Each names the invariant under which
+// a wrong count is reported.
 //
 // A violation:
 // 1. A client adds 1 to a counter of 0, and the response is lost.
@@ -12,18 +13,20 @@
 import type { Rule } from "../../rules.ts";
 import { check, isNotApplied } from "./failures.ts";
 
-/** The bounds of a counter that begins at 0. */
+/** Tracks the lowest and the highest value that a counter may have. The counter begins at 0. */
 export class Tally {
   readonly #rule: Rule;
   #min = 0;
   #max = 0;
 
-  /** @param rule The promise that a wrong count breaks. */
+  /** @param rule The invariant under which a wrong count is reported. */
   constructor(rule: Rule) {
     this.#rule = rule;
   }
 
-  /** Notes an addition of 1. `send` returns false if its condition failed. */
+  /**
+   * Calls `send` to add 1, and records the outcome. `send` returns false if its condition failed.
+   */
   async add(send: () => Promise<unknown>): Promise<void> {
     this.#max++;
     try {

@@ -1,6 +1,8 @@
-// I27: The events of a watch are true, ordered, unique and complete. Each change that the ledger
-// knows must have its event. The versions of a key must follow each other, which also covers
-// expiries and writes of unknown outcome.
+// I27: A watch delivers only changes that happened, in order, each once, and without gaps.
+//
+// Each write that the ledger (`ledger.ts`) knows must have its event. The events of a key must have
+// consecutive versions, which reveals gaps even among expiries and writes of unknown outcome.
+// `../watches.ts` and `../numbers.ts` create one checker for each watch.
 //
 // A violation:
 // 1. A watch receives revision 5, and its node crashes.
@@ -21,9 +23,11 @@ export interface Watched {
   readonly after: number;
 }
 
-/** The messages of one watch so far. */
+/**
+ * Checks the messages of one watch as they arrive, and their completeness when the ledger settles.
+ */
 export class WatchChecker {
-  /** The revision up to which the watch claims to have had all events. */
+  /** The revision up to which the watch claims to have delivered all events. */
   revision: number;
   readonly #ledger: Ledger;
   readonly #watched: Watched;
