@@ -1,6 +1,6 @@
 /**
- * The parts that the simulator of whole nodes shares with this one. These names are outside the promise
- * of compatibility: any release may change them.
+ * The parts of this simulator that `sim/nodes`, the simulator of whole server processes, uses too.
+ * These names are not a stable API: any release may change them.
  *
  * @module
  */

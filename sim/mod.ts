@@ -1,6 +1,9 @@
 /**
- * A deterministic simulator: the production replica in virtual time, on a network and disks that
- * misbehave on demand.
+ * A deterministic simulator for tests of RaftKV and of your own state machine. It runs the
+ * production replica in virtual time, on a network and disks that fail on demand.
+ *
+ * Use {@linkcode Cluster} to script one scenario. Use {@linkcode runSeed} to run the random faults
+ * and client requests that a seed chooses, and to check the outcome.
  *
  * @module
  */
@@ -54,7 +57,7 @@ export {
 export type { NodeReport } from "./node_options.ts";
 export { KV } from "./workload/kv_workload.ts";
 
-// Earlier names. Programs that use them keep working.
+// Deprecated aliases, kept so that programs that import them still compile.
 export {
   /** @deprecated Renamed to {@linkcode Path}. */
   type Path as Way,

@@ -1,4 +1,5 @@
-// Options of a simulated node.
+// The options with which `BaseCluster` creates each `SimulatedNode`: the settings of its replica,
+// the simulated environment, and the callbacks through which the node reports to the cluster.
 
 import type { Random } from "@raftkv/core";
 import type { Configuration, FlowControlOptions, NodeId, RaftTiming } from "@raftkv/core/raft";
@@ -9,43 +10,51 @@ import type { Network } from "./cluster/network.ts";
 import type { NodeStorage, StorageEvents } from "./storage/node_storage.ts";
 import type { SimulationObservers } from "./observe/observer.ts";
 
-/** The version and the quota that a node reports to the others. */
+/**
+ * The newest state version that a node agrees to, and its memory quota. It tells its peers both.
+ */
 export type NodeReport = Omit<Reporting, "isUnderstoodBy">;
 
-/** Its parts and its surroundings. */
+/** The settings, the environment and the callbacks of a simulated node. */
 export interface SimulatedNodeOptions<Result> {
-  /** Its name. */
+  /** The id of the node. */
   readonly id: NodeId;
-  /** The members of the new cluster. */
+  /** The configuration with which the cluster was created. */
   readonly configuration: Configuration;
   /** Heartbeats and timeouts. */
   readonly timing: RaftTiming;
-  /** Bounds of unacknowledged messages. */
+  /** The limits of flow control, such as the number of unacknowledged messages. */
   readonly windows: FlowControlOptions;
-  /** Applied bytes of log after which a snapshot is due. */
+  /** The bytes of log that the node applies before a snapshot is due. */
   readonly snapshotLogBytesMin: number;
-  /** Makes the empty state machine of each start. */
+  /** Creates an empty state machine. The node calls it at each start. */
   readonly createMachine: () => StateMachine<Result>;
-  /** Whether a peer exchanges reports. Default: none does. */
+  /** Whether a peer understands a {@linkcode NodeReport}. Default: no peer does. */
   readonly hasReports?: (peer: NodeId) => boolean;
-  /** Whether a node, this one or a peer, reads the ids of proposals. Default: none does. */
+  /** Whether a node, this one or a peer, understands proposal ids. Default: no node does. */
   readonly readsProposalIds?: (id: NodeId) => boolean;
-  /** The node's source of chance. */
+  /** The random generator that the node draws from. */
   readonly random: Random;
-  /** Events to come. */
+  /** The event queue of the simulation, which keeps virtual time. */
   readonly queue: EventQueue;
-  /** Carries its messages. */
+  /** The network that carries the node's messages. */
   readonly network: Network;
-  /** Makes its disk, which keeps `ledger` up to date. */
+  /**
+   * Creates the node's storage. The storage must keep `ledger`, the simulator's record of the
+   * node's durable state, up to date.
+   */
   readonly createStorage: (ledger: SimulatedDisk, events: StorageEvents) => NodeStorage;
   /** Size of a snapshot's chunks in bytes. */
   readonly snapshotChunkBytes: number;
-  /** A request has ended. */
+  /** Called when the node replies to a client's request. */
   readonly onReply: (reply: Reply<Result>) => void;
-  /** The node has had a turn, and has run for so long by its clock. */
+  /**
+   * Called each time the node has processed its inputs. `nowMs` is the node's monotonic clock, and
+   * `runningMs` is that reading minus the time for which the node was paused.
+   */
   readonly onTurn: (turn: { readonly nowMs: number; readonly runningMs: number }) => void;
-  /** The node can go on no more, for this reason: it must be treated as crashed. */
+  /** Called when a fatal error halts the node. The callback must crash the node. */
   readonly onHalted: (id: NodeId, error: unknown) => void;
-  /** Watch over the rules. */
+  /** The observers to which the node reports its events, such as the invariant checker. */
   readonly witnesses: SimulationObservers;
 }

@@ -1,8 +1,8 @@
-// Random times and numbers that several modules draw.
+// Random delays, magnitudes and ids for the network, the faults and the plan of a run.
 //
-// A seed gives the same run in every JavaScript engine. The last bits of `Math.log` and `Math.pow`
-// are each engine's own, so both stand here, made of the four operations that the language defines
-// to the last bit.
+// A seed must give the same run in every JavaScript engine, but the last bits of `Math.log` and
+// `Math.pow` differ between engines. This file therefore computes logarithms and exponentials with
+// `+`, `-`, `*` and `/` alone, whose results the language defines exactly.
 
 import type { Random } from "@raftkv/core";
 
@@ -25,7 +25,7 @@ export function logarithmOf(value: number): number {
   let doublings = 0;
   for (; mantissa > 1.5; doublings++) mantissa /= 2;
   for (; mantissa < 0.75; doublings--) mantissa *= 2;
-  // ln m = 2 artanh((m - 1) / (m + 1)), whose series ends soon near 1.
+  // ln m = 2 artanh((m - 1) / (m + 1)). The series of artanh converges fast for m near 1.
   const ratio = (mantissa - 1) / (mantissa + 1);
   let sum = 0;
   for (let power = 27; power > 0; power -= 2) sum = sum * ratio * ratio + 1 / power;
@@ -43,7 +43,7 @@ export function exponentialOf(value: number): number {
 
 const LN_2 = 0.6931471805599453;
 
-/** 16 random bytes as 32 hex digits. */
+/** Returns a random incarnation, the id of a data directory: 16 bytes as 32 hex digits. */
 export function incarnationFrom(random: Random): string {
   const word = () => Math.floor(random() * 0x1_0000_0000).toString(16).padStart(8, "0");
   return word() + word() + word() + word();

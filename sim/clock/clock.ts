@@ -1,5 +1,11 @@
-// The clocks of a simulated node: a monotonic one, which runs a little too fast or too slow, a system
-// clock, which may be set, and the wall clock of entries, which a start reads from the system clock.
+// The clocks that a simulated node reads, and that faults make wrong. "True time" is the virtual
+// time of the event queue. A node reads three clocks:
+//
+// - The monotonic clock drives timeouts. A fault can make it run fast or slow.
+// - The system clock shows the date. A fault can set it at any time.
+// - The wall clock gives the date that a leader writes into log entries. It is copied from the
+//   system clock when the node starts, and ignores later settings of the system clock. Only
+//   `jumpWall` makes it jump while the node runs.
 
 import type { Instant } from "@raftkv/core/raft";
 import type { EventQueue } from "./event_queue.ts";
@@ -7,14 +13,14 @@ import type { EventQueue } from "./event_queue.ts";
 /** Time of the wall clocks when a simulation begins, in milliseconds since 1970. */
 export const WALL_AT_START_MS: number = 1_700_000_000_000;
 
-/** A node's clocks, which run at a rate of their own beside the simulation's time. */
+/** The monotonic, system and wall clocks of one node, each of which can deviate from true time. */
 export class NodeClock {
   readonly #queue: EventQueue;
   #rate = 1;
   #anchor = { trueMs: 0, ownMs: 0 };
   #wallAheadMs = 0;
   #wasPut = false;
-  /** The errors of the system clock, each with the true time at which it began. */
+  /** Each offset that the system clock was given, with the true time at which the offset began. */
   readonly #settings = [{ sinceMs: 0, aheadMs: 0 }];
 
   /** Creates clocks that show the true time. */
@@ -22,18 +28,18 @@ export class NodeClock {
     this.#queue = queue;
   }
 
-  /** Milliseconds of the monotonic clock, which starts again with every run of the node. */
+  /** The monotonic clock in milliseconds. It is reset each time the node starts. */
   get monotonicMs(): number {
     const { trueMs, ownMs } = this.#anchor;
     return ownMs + (this.#queue.nowMs - trueMs) * this.#rate;
   }
 
-  /** The milliseconds that the node's clock counts in one true millisecond. */
+  /** The milliseconds that the monotonic clock counts in one true millisecond. */
   get rate(): number {
     return this.#rate;
   }
 
-  /** Runs at another rate from now on. */
+  /** Changes the rate of the monotonic clock from now on, without a jump. */
   set rate(rate: number) {
     this.#anchor = { trueMs: this.#queue.nowMs, ownMs: this.monotonicMs };
     this.#rate = rate;
@@ -53,18 +59,20 @@ export class NodeClock {
     };
   }
 
-  /** Restarts the monotonic clock from another value, as the start of a machine does. */
+  /**
+   * Resets the monotonic clock to `ownMs`, and the wall clock to the system clock, as at a boot.
+   */
   restart(ownMs: number): void {
     this.#anchor = { trueMs: this.#queue.nowMs, ownMs };
     this.#wallAheadMs = this.#systemAheadMs;
   }
 
-  /** Whether the clock on the wall has never jumped while the node ran. */
+  /** Whether {@linkcode NodeClock.jumpWall} was never called. */
   get isWallRight(): boolean {
     return !this.#wasPut;
   }
 
-  /** Puts the wall clock and the system clock forward, or back if negative. */
+  /** Moves the wall clock and the system clock forward, or back if `byMs` is negative. */
   jumpWall(byMs: number): void {
     this.#wasPut = true;
     this.#wallAheadMs += byMs;

@@ -1,9 +1,10 @@
-// Virtual time: a queue of what is to happen, ordered by time and, within one moment, by the order
-// of scheduling. Nothing else in a simulation decides what comes first.
+// Virtual time. Nodes, disks, the network and faults schedule all their work as events in this
+// queue. Events run in the order of their times, and events of the same time run in the order in
+// which they were scheduled. Nothing else decides the order, so a run is reproducible.
 
 import { invariant } from "@raftkv/core";
 
-/** The number of events at one time from which they count as an endless loop. */
+/** The queue reports an endless loop once this many events have run without time advancing. */
 const SAME_MOMENT_MAX = 1_000_000;
 
 interface Event {
@@ -12,7 +13,7 @@ interface Event {
   readonly run: () => void;
 }
 
-/** A binary heap of events and the clock they move. */
+/** The pending events of a simulation, in a binary heap. Running an event advances virtual time. */
 export class EventQueue {
   #heap: Event[] = [];
   #sequence = 0;
@@ -20,16 +21,16 @@ export class EventQueue {
   #sameMoment = 0;
 
   /**
-   * Whether an event has begun or ended something asynchronous. The caller of {@linkcode
-   * EventQueue.step} must then yield to the event loop before the next event, so that all
-   * consequences have happened.
+   * Whether an event has started or resumed asynchronous code. The caller of
+   * {@linkcode EventQueue.step} must then clear this flag and yield to the JavaScript event loop,
+   * so that the pending promise callbacks run before the next event.
    */
   owesTurn = false;
 
   /** Called after each event. */
   onStep: (() => void) | null = null;
 
-  /** The time of the last event that ran, in milliseconds. */
+  /** The current virtual time in milliseconds. */
   get nowMs(): number {
     return this.#nowMs;
   }
@@ -60,7 +61,7 @@ export class EventQueue {
     return true;
   }
 
-  /** Lets time pass without an event. */
+  /** Advances virtual time to `atMs` without running an event. Time stops at the next event. */
   advanceTo(atMs: number): void {
     this.#nowMs = Math.max(this.#nowMs, Math.min(atMs, this.nextMs));
   }

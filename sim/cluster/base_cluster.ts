@@ -1,5 +1,9 @@
-// A cluster in virtual time: nodes, network and disks, with handles to disturb them and to wait for
-// conditions. One seed decides everything that happens.
+// A simulated cluster: nodes, network and disks in virtual time. Tests and faults call its methods
+// to crash nodes, cut the network, send requests and run until a condition holds. The seed
+// determines every random choice, and the invariant checker observes every node.
+//
+// The caller supplies the members and the storage, and starts the nodes. `Cluster` does that for
+// the usual case, and the playground in the browser uses this class directly.
 
 import { invariant, LIMITS, pcg32, type Random } from "@raftkv/core";
 import {
@@ -26,27 +30,27 @@ import { type OpenRequest, type RequestOptions, Requests } from "./requests.ts";
 import { Trace } from "../observe/trace.ts";
 import { SimulationObservers } from "../observe/observer.ts";
 
-/** A simulated cluster of any members, on any kind of disk. */
+/** A simulated cluster whose initial members and storage the caller chooses. */
 export class BaseCluster<Result> {
-  /** Events to come. */
+  /** The event queue, which keeps virtual time. */
   readonly queue: EventQueue = new EventQueue();
-  /** Carries the messages. */
+  /** The network that carries messages between the nodes. */
   readonly network: Network;
-  /** The one source of chance. */
+  /** The seeded random generator that the nodes, their disks and the network share. */
   readonly random: Random;
   /** The checker of the invariants. */
   readonly observer: InvariantChecker;
   /** All observers, beginning with the checker of the invariants. */
   readonly witnesses: SimulationObservers;
-  /** Events so far. */
+  /** The record of the events so far. */
   readonly trace: Trace = new Trace(this.queue);
   /** The requests of clients. */
   readonly requests: Requests<Result> = new Requests<Result>(this.queue, this.trace);
   /** Longest time a sync takes, in milliseconds; may be changed at any time. */
   syncMsMax: number;
-  /** The nodes that have halted for their disk or for an inconsistency, with their errors. */
+  /** The nodes that have halted on a disk error or on inconsistent state, with their errors. */
   readonly halted: { readonly id: NodeId; readonly error: unknown }[] = [];
-  /** Nodes whose disk is lost: they never come back. */
+  /** The nodes whose disk is destroyed or unusable. They never start again. */
   readonly lost: Set<NodeId> = new Set();
   readonly #options: BaseClusterOptions<Result>;
   readonly #parts: ClusterParts;
@@ -79,7 +83,7 @@ export class BaseCluster<Result> {
     for (const { id } of parts.configuration.members) this.addNode(id);
   }
 
-  /** All nodes, running or not, in the order in which they came. */
+  /** All nodes, running or not, in the order in which they were added. */
   get nodes(): readonly SimulatedNode<Result>[] {
     return this.#all;
   }
@@ -94,7 +98,7 @@ export class BaseCluster<Result> {
     return this.#options.timing ?? DEFAULT_TIMING;
   }
 
-  /** The node of this name. */
+  /** Returns the node with this id. Throws an `InvariantViolation` if there is none. */
   node(id: NodeId | string): SimulatedNode<Result> {
     const node = this.#byId.get(id as NodeId);
     invariant(node !== undefined, "the node exists", () => id);
@@ -118,7 +122,8 @@ export class BaseCluster<Result> {
       createStorage: (ledger, events) => this.#createStorage(id, { ledger, events }),
       snapshotChunkBytes: this.#options.snapshotChunkBytes ?? LIMITS.snapshotChunkBytes,
       hasReports: (peer) => this.node(peer).report !== null,
-      // Where nodes exchange reports, one without them stands for an earlier release.
+      // In a cluster whose nodes send reports of their version, a node without a report plays an
+      // older release, which does not understand proposal ids either.
       readsProposalIds: (peer) => report === null || this.node(peer).report !== null,
       onReply: (reply) => {
         this.witnesses.onReplied(node, reply);
@@ -128,7 +133,7 @@ export class BaseCluster<Result> {
       onHalted: (id, error) => {
         this.trace.note(`${id} cannot go on: ${error}`);
         this.halted.push({ id, error });
-        // A member whose directory is refused has to be replaced.
+        // The node can never start on this data directory again, so it must be replaced.
         if (this.#parts.isCorruption?.(error) || error instanceof LogSetBackError) {
           this.lost.add(id);
         }
@@ -147,7 +152,10 @@ export class BaseCluster<Result> {
     return this.#started.has(this.node(id).id);
   }
 
-  /** Starts a node and links it with all that run. */
+  /**
+   * Starts a node and connects it to all running nodes. Does nothing if the node is running,
+   * starting or lost.
+   */
   start(id: NodeId | string): void {
     const node = this.node(id);
     if (node.isUp || node.isStarting || this.lost.has(node.id)) return;
@@ -160,7 +168,7 @@ export class BaseCluster<Result> {
     });
   }
 
-  /** Stops a node without warning. Its peers see the links break, its clients their connections. */
+  /** Stops a node without warning. Its peers and its clients soon see their connections break. */
   crash(id: NodeId | string): void {
     const node = this.node(id);
     this.trace.note(`${id} ends`);
@@ -171,14 +179,17 @@ export class BaseCluster<Result> {
     }
   }
 
-  /** Destroys a node's disk: the node ends and never returns. */
+  /** Destroys a node's disk. The node crashes and never starts again. */
   lose(id: NodeId | string): void {
     const node = this.node(id);
     if (node.isUp || node.isStarting) this.crash(node.id);
     this.lost.add(node.id);
   }
 
-  /** Breaks a link though both ends run: each is told, and told again once the link is back. */
+  /**
+   * Breaks the connection between two running nodes. Both get `peer_down` at once, and `peer_up` a
+   * few milliseconds later.
+   */
   breakLink(a: NodeId, b: NodeId): void {
     if (a === b || !this.node(a).isUp || !this.node(b).isUp) return;
     this.node(a).step({ kind: "peer_down", peer: b });
@@ -202,7 +213,7 @@ export class BaseCluster<Result> {
     this.partition([id], others);
   }
 
-  /** Sends a command to a node; its end will be in {@linkcode BaseCluster.replies}. */
+  /** Proposes a command at a node. The reply will appear in {@linkcode BaseCluster.replies}. */
   propose(
     id: NodeId | string,
     payload: Uint8Array,
@@ -215,7 +226,10 @@ export class BaseCluster<Result> {
     );
   }
 
-  /** Sends a node a read of the latest state; {@linkcode BaseCluster.replies} will have its end. */
+  /**
+   * Requests a read at a node, linearizable by default. The reply will appear in
+   * {@linkcode BaseCluster.replies}.
+   */
   read(
     id: NodeId | string,
     options: RequestOptions<Result> & { readonly mode?: ReadMode } = {},
@@ -228,7 +242,10 @@ export class BaseCluster<Result> {
     );
   }
 
-  /** Sends a node a change of the membership; {@linkcode BaseCluster.replies} will have its end. */
+  /**
+   * Requests a membership change at a node. The reply will appear in
+   * {@linkcode BaseCluster.replies}.
+   */
   changeMembership(
     id: NodeId | string,
     change: Partial<MembershipChange>,
@@ -244,12 +261,12 @@ export class BaseCluster<Result> {
     }));
   }
 
-  /** The member that a simulated node is. */
+  /** Returns the id and URL under which a configuration lists this node. */
   member(id: NodeId | string): Member {
     return memberOf(this.node(id).id);
   }
 
-  /** The running leaders, the one of the latest term first. */
+  /** Returns the status of each running node that believes it is leader, highest term first. */
   leaders(): NodeStatus[] {
     return this.nodes.filter(({ isLeader }) => isLeader)
       .map((node) => node.status()!)
@@ -329,7 +346,11 @@ export class BaseCluster<Result> {
     this.#report(b, "peer_up", a);
   }
 
-  /** Tells a node that a link is down or up. "Down" has the shorter delay, so it arrives first. */
+  /**
+   * Tells the node `to`, after a short delay, that its link to `peer` is down or up. `peer_down`
+   * takes less time, so it arrives before the `peer_up` of an immediate restart. A `peer_up` is
+   * dropped if the peer crashes or restarts meanwhile.
+   */
   #report(to: NodeId, kind: "peer_up" | "peer_down", peer: NodeId): void {
     const { life } = this.node(peer);
     const delayMs = this.random() + (kind === "peer_up" ? 2 : 1);
@@ -340,7 +361,10 @@ export class BaseCluster<Result> {
     });
   }
 
-  /** Reports what the machine applies. Each machine is new and belongs to one run of one node. */
+  /**
+   * Patches a state machine so that the observers see each entry that it applies. Changing it in
+   * place is safe, because every start of a node creates a new state machine.
+   */
   #watched(id: NodeId, machine: StateMachine<Result>): StateMachine<Result> {
     const apply = machine.apply.bind(machine);
     machine.apply = (entry: Entry): Result => {
@@ -353,7 +377,7 @@ export class BaseCluster<Result> {
   }
 }
 
-/** Returns the member that a simulated node is. */
+/** Returns the id and URL under which a configuration lists a simulated node. */
 export function memberOf(id: NodeId): Member {
   return { id, url: `sim://${id}` };
 }

@@ -1,4 +1,5 @@
-// A running cluster of voters in virtual time, on modelled disks or on the production store.
+// The simulated cluster that tests and seeded runs use. It creates `size` voters and starts them.
+// Their storage is a fast model by default, or the production store on simulated files.
 
 import { LIMITS } from "@raftkv/core";
 import { configurationOf, type NodeId } from "@raftkv/core/raft";
@@ -13,13 +14,14 @@ export interface ClusterOptions<Result> extends BaseClusterOptions<Result> {
   /** Number of voters; they are called n1, n2, … */
   readonly size: number;
   /**
-   * If given, nodes use the production store over simulated files, with segments of this size in
-   * bytes. The caller that steps the queue must then heed {@linkcode EventQueue.owesTurn}.
+   * If given, nodes use the production store on simulated files, with log segments of this size in
+   * bytes. That store is asynchronous, so the caller that steps the queue must yield to the event
+   * loop whenever {@linkcode EventQueue.owesTurn} is set.
    */
   readonly segmentBytesMax?: number | undefined;
 }
 
-/** A simulated cluster. */
+/** A simulated cluster of voters, which start at once. */
 export class Cluster<Result> extends BaseCluster<Result> {
   /** Builds the cluster and starts every node. */
   constructor(options: ClusterOptions<Result>) {

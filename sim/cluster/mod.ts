@@ -1,5 +1,6 @@
 /**
- * The simulated cluster without the production store, faults and workloads: small enough for a page.
+ * The simulated cluster without the production store, the faults and the workloads. The playground
+ * imports this module, because it is small enough to load in a web page.
  *
  * @module
  */

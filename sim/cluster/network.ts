@@ -1,5 +1,6 @@
-// A network that delays, loses and repeats messages, and that can be cut in any direction. It
-// carries encoded bytes, as a real one does.
+// The network between the nodes of a simulated cluster. It delays, reorders, drops, duplicates and
+// corrupts messages at the rates in its options. Faults can cut, slow down or stall each direction
+// between two nodes separately. The network carries encoded bytes, so runs exercise the codec too.
 
 import type { Random } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";
@@ -12,7 +13,7 @@ import type { Trace } from "../observe/trace.ts";
 export interface NetworkOptions {
   /** Shortest time a message takes. */
   readonly delayMsMin: number;
-  /** Longest time a message takes, but for those of the tail. */
+  /** Longest time a message takes, unless `tailRate` selects it or a fault delays its path. */
   readonly delayMsMax: number;
   /** Share of messages that take much longer. */
   readonly tailRate: number;
@@ -30,7 +31,7 @@ export interface NetworkOptions {
   readonly replayMsMax: number;
 }
 
-/** A calm local network. */
+/** A local network without faults: every message arrives once, within a millisecond. */
 export const CALM_NETWORK: NetworkOptions = {
   delayMsMin: 0.1,
   delayMsMax: 1,
@@ -43,7 +44,7 @@ export const CALM_NETWORK: NetworkOptions = {
   replayMsMax: 0,
 };
 
-/** A pair of nodes, in the direction of what travels. */
+/** One direction of the link between two nodes. */
 export interface Path {
   /** Sender. */
   readonly from: NodeId;
@@ -64,21 +65,21 @@ export interface Packet extends Path {
 /** Delivers bytes to a node. */
 export type Deliver = (from: NodeId, to: NodeId, bytes: Uint8Array) => void;
 
-/** Something that is wrong with one direction between two nodes. */
+/** The faults of one path. */
 interface PathFaults {
-  /** Number of cuts on it. */
+  /** The number of overlapping cuts. Messages pass only while it is 0. */
   cuts: number;
   /** Extra delay of each message. */
   slowMs: number;
-  /** Until when messages wait, to arrive all at once. */
+  /** The time until which messages are held back. They then arrive all at once. */
   cloggedUntilMs: number;
 }
 
 /** Carries messages between simulated nodes. */
 export class Network {
-  /** May be changed at any time; it concerns messages sent from then on. */
+  /** The delays and fault rates. A change applies to the messages that are sent after it. */
   options: NetworkOptions;
-  /** Called with each packet that leaves. */
+  /** Called for each packet when it enters the network. */
   onPacket: ((packet: Packet) => void) | null = null;
   readonly #queue: EventQueue;
   readonly #random: Random;
@@ -107,7 +108,10 @@ export class Network {
     this.#trace = parts.trace;
   }
 
-  /** Stops everything that travels from one node to another, in this direction only. */
+  /**
+   * Drops all messages from one node to another, in this direction only. Messages in flight are
+   * dropped too if they arrive during the cut.
+   */
   cut(from: NodeId, to: NodeId): void {
     this.#faultsOf(from, to).cuts++;
   }
@@ -124,22 +128,24 @@ export class Network {
     };
   }
 
-  /** Makes everything on a path take longer by so many milliseconds; 0 ends it. */
+  /** Adds `byMs` milliseconds to the delay of each message on a path; 0 removes the extra delay. */
   slow({ from, to }: Path, byMs: number): void {
     this.#faultsOf(from, to).slowMs = byMs;
   }
 
-  /** Holds everything on a path back for so many milliseconds, to let it go all at once. */
+  /**
+   * Holds back the messages sent on a path in the next `forMs` milliseconds, then delivers them.
+   */
   clog({ from, to }: Path, forMs: number): void {
     this.#faultsOf(from, to).cloggedUntilMs = this.#queue.nowMs + forMs;
   }
 
-  /** Mends one path. */
+  /** Removes all cuts and delays from one path. */
   mend({ from, to }: Path): void {
     this.#faults.get(from)?.delete(to);
   }
 
-  /** Mends every path. */
+  /** Removes all cuts and delays from every path. The options stay as they are. */
   heal(): void {
     this.#faults.clear();
   }
@@ -154,7 +160,7 @@ export class Network {
     return this.#faults.get(from)?.get(to)?.slowMs ?? 0;
   }
 
-  /** Sends a message on its uncertain path. */
+  /** Sends a message, which may be delayed, dropped, duplicated, corrupted or replayed later. */
   send(from: NodeId, to: NodeId, bytes: Uint8Array): void {
     const { dropRate, duplicateRate, replayRate, replayMsMax } = this.options;
     this.#trace.message({ from, to, bytes });
@@ -199,8 +205,8 @@ export class Network {
   }
 
   /**
-   * Delivers a corrupt message through the framing. Intact ones skip it, since other tests cover
-   * that.
+   * Wraps a message in a transport frame, flips one bit, and parses the frame, whose checksum
+   * should reject it. Intact messages skip the framing, which other tests cover.
    */
   #deliverDamaged({ from, to, bytes }: { from: NodeId; to: NodeId; bytes: Uint8Array }): void {
     const frame = encodeMessageFrame(bytes);

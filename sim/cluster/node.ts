@@ -1,5 +1,10 @@
-// One simulated node: the production replica, in virtual time on a simulated disk. This file does
-// what the event loop does in a real process.
+// One node of a simulated cluster: the production replica, in virtual time on simulated storage.
+// `BaseCluster` creates the nodes, and faults crash, pause and slow them.
+//
+// The replica does no I/O, so this file plays the part of the server's event loop. In each turn it
+// gives the replica its inputs, and then carries out the replica's output: it sends messages,
+// writes a batch to storage, replies to clients and sets the timer. It reports each of these events
+// to the observers, which check the invariants.
 
 import {
   type Input,
@@ -28,22 +33,25 @@ import type { ObservableNode } from "../observe/observable_node.ts";
 import { SimulatedProcess } from "./process.ts";
 import { SaveQueue } from "./save_queue.ts";
 
-/** Wakes a little late rather than a rounding error early. */
+/** The shortest timer delay. It keeps a rounding error from waking a node before its deadline. */
 const TIMER_MS_MIN = 0.001;
 
-/** A node that can crash and come back. */
+/** A simulated node, which can crash and restart. */
 export class SimulatedNode<Result> implements ObservableNode {
-  /** State that survives a crash, as the rules see it. */
+  /** The record of the node's durable state, which the invariant checks read. */
   readonly disk: SimulatedDisk = new SimulatedDisk();
-  /** Its clocks. */
+  /** The node's clocks. */
   readonly clock: NodeClock;
-  /** Its disk at work. */
+  /** The storage that carries out the node's reads and writes. */
   readonly storage: NodeStorage;
-  /** Queue of its snapshots for the disk. */
+  /** The snapshots that wait to be saved. */
   readonly saves: SaveQueue;
-  /** Milliseconds that a step waits for the processor. Unless it is 0, a turn applies one entry. */
+  /**
+   * The milliseconds for which inputs wait for the CPU. Above 0, the node also applies only one
+   * entry in each turn.
+   */
   turnMs: number = 0;
-  /** Its report from its next start on; null if it exchanges no reports. */
+  /** The version and quota that the node reports from its next start on; null for no reports. */
   report: NodeReport | null = null;
   readonly #options: SimulatedNodeOptions<Result>;
   /** State since the last start; null while the node is down. */
@@ -55,11 +63,11 @@ export class SimulatedNode<Result> implements ObservableNode {
   #isStarting = false;
   #isStopping = false;
   #wakeMs = Infinity;
-  /** Total time of all pauses, and the start of the present one. */
+  /** The total time of all finished pauses, and the start of the current pause. */
   #still = { forMs: 0, sinceMs: 0 };
-  /** Inputs since the last step, if steps wait. */
+  /** The inputs that wait for the CPU; see `turnMs`. */
   #inbox: Input[] = [];
-  /** Peers to which a link was up since the last start: messages of others are dropped. */
+  /** The peers that have connected since the last start. Messages from other nodes are dropped. */
   readonly #met = new Set<NodeId>();
   #lastConfiguration: Configuration;
 
@@ -77,7 +85,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     this.saves = new SaveQueue(this.storage, (meta) => this.#onSaved(meta));
   }
 
-  /** Its name. */
+  /** The id of the node. */
   get id(): NodeId {
     return this.#options.id;
   }
@@ -87,17 +95,17 @@ export class SimulatedNode<Result> implements ObservableNode {
     return this.storage.incarnation;
   }
 
-  /** Whether it runs. */
+  /** Whether the node is running. A paused node counts as running. */
   get isUp(): boolean {
     return this.#running !== null;
   }
 
-  /** Whether it reads its disk and will run soon. */
+  /** Whether the node was started and is still reading its disk. */
   get isStarting(): boolean {
     return this.#isStarting;
   }
 
-  /** Whether it was told to stop and has not ended yet. */
+  /** Whether the node was told to shut down, and is still running. */
   get isStopping(): boolean {
     return this.#isStopping;
   }
@@ -107,7 +115,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     return this.#process.isPaused;
   }
 
-  /** A number that changes at each start and each stop. */
+  /** A counter that grows at each start and each crash. Compare two readings to detect either. */
   get life(): number {
     return this.#process.life;
   }
@@ -117,7 +125,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     return this.#running?.machine ?? null;
   }
 
-  /** Replica of the running node, for a server in front of it; null while the node is down. */
+  /** The replica, for a caller that puts a server in front of it; null while the node is down. */
   get replica(): Replica<Result> | null {
     return this.#running?.replica ?? null;
   }
@@ -127,12 +135,12 @@ export class SimulatedNode<Result> implements ObservableNode {
     return this.#running?.replica.status() ?? null;
   }
 
-  /** Whether it runs and believes that it leads. */
+  /** Whether the node is running and believes that it is the leader. */
   get isLeader(): boolean {
     return this.#running?.replica.role === "leader";
   }
 
-  /** The members in force for the running node, or null if it is down. */
+  /** The configuration that the node currently uses, or null if it is down. */
   get configuration(): Configuration | null {
     return this.#running?.replica.configuration ?? null;
   }
@@ -142,12 +150,12 @@ export class SimulatedNode<Result> implements ObservableNode {
     return this.#running?.replica.peers ?? [];
   }
 
-  /** The voters of the new cluster. */
+  /** The voters with which the cluster was created. */
   get initialMembers(): readonly NodeId[] {
     return this.#options.configuration.voters;
   }
 
-  /** The members that were in force for it when it last ran. */
+  /** The node's current configuration or, while the node is down, the last one that it used. */
   get lastConfiguration(): Configuration {
     return this.configuration ?? this.#lastConfiguration;
   }
@@ -167,17 +175,20 @@ export class SimulatedNode<Result> implements ObservableNode {
     return this.#running?.machine.stateHash ?? null;
   }
 
-  /** Returns the present state, or null if there is none. */
+  /**
+   * Captures the applied state for a snapshot. Returns null while the node is down or without
+   * state.
+   */
   capture(): StateSnapshot | null {
     return this.#running?.replica.capture() ?? null;
   }
 
-  /** Number of its clients' requests without an end. */
+  /** The number of client requests that the node has not answered yet. */
   get pendingCount(): number {
     return this.#running?.replica.pendingCount ?? 0;
   }
 
-  /** Starts from what the disk holds; `onUp` is called once that is read. */
+  /** Starts the node from the state on its disk. Calls `onUp` once the node is running. */
   start(onUp: () => void = () => {}): void {
     const { random, hasReports: isUnderstoodBy = () => false, readsProposalIds } = this.#options;
     this.#process.renew();
@@ -209,7 +220,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     });
   }
 
-  /** Stops the node at once. Chance decides which unsynced writes survive. */
+  /** Stops the node at once. The storage decides at random which unsynced writes survive. */
   crash(): void {
     this.storage.crash();
     this.#isStarting = false;
@@ -246,7 +257,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     });
   }
 
-  /** Bytes arrived from a peer; they are lost if there is no link to it yet. */
+  /** Gives the node an encoded message. The node drops it if `from` has not connected yet. */
   deliver(from: NodeId, bytes: Uint8Array): void {
     if (this.#running === null || !this.#met.has(from)) return;
     this.#options.witnesses.onDelivered(this, from, bytes);
@@ -277,6 +288,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     this.#options.queue.after(this.turnMs, this.#process.during(turn));
   }
 
+  /** Takes the replica's output and carries it out. */
   #drain(): void {
     if (this.#running === null) return;
     const { witnesses, queue } = this.#options;
@@ -306,7 +318,10 @@ export class SimulatedNode<Result> implements ObservableNode {
     this.#armTimer();
   }
 
-  /** Runs work, and halts the node if it finds that its state or its log is unreliable. */
+  /**
+   * Runs `work`, and halts the node if the replica finds that its state has diverged or that its
+   * log was rolled back.
+   */
   #orHalt<T>(work: () => T): T | undefined {
     try {
       return work();
@@ -318,7 +333,7 @@ export class SimulatedNode<Result> implements ObservableNode {
 
   #send(envelopes: readonly Envelope[]): void {
     const { network, witnesses } = this.#options;
-    // A broadcast is one message object under several addresses: it is encoded once.
+    // The envelopes of a broadcast share one message object, which is encoded only once.
     let message: Envelope["message"] | null = null;
     let bytes: Uint8Array = new Uint8Array(0);
     for (const envelope of envelopes) {

@@ -1,4 +1,5 @@
-// Options of a simulated cluster.
+// The options of `BaseCluster`. A test sets `BaseClusterOptions`, usually through `Cluster`. Code
+// that builds a kind of cluster, such as `Cluster` or the playground, supplies `ClusterParts`.
 
 import type { Configuration, FlowControlOptions, NodeId, RaftTiming } from "@raftkv/core/raft";
 import type { StateMachine } from "@raftkv/core/replica";
@@ -10,39 +11,44 @@ import type { NetworkOptions } from "./network.ts";
 
 /** Options of a simulated cluster. */
 export interface BaseClusterOptions<Result> {
-  /** Decides everything that happens. */
+  /** The seed of the cluster's random generator. The same seed gives the same run. */
   readonly seed: number;
   /** Makes the empty state machine of a node that starts. */
   readonly createMachine: () => StateMachine<Result>;
-  /** Returns what a node reports, by its place among all from 0 on. Default: nothing. */
+  /**
+   * Returns the version and quota that a node reports to its peers. `place` counts the nodes from 0
+   * in the order in which they were added. Default: nodes send no reports.
+   */
   readonly reportOf?: (place: number) => NodeReport | null;
-  /** A calm one if not given. */
+  /** The delays and fault rates of the network. Default: {@linkcode CALM_NETWORK}. */
   readonly network?: NetworkOptions;
-  /** The defaults of production if not given. */
+  /** Heartbeats and timeouts. Default: `DEFAULT_TIMING` of the core. */
   readonly timing?: RaftTiming;
-  /** The defaults of production if not given. */
+  /** The limits of flow control. Default: `DEFAULT_FLOW_CONTROL` of the core. */
   readonly windows?: FlowControlOptions;
-  /** Applied bytes of log after which a snapshot is due; 1 MiB if not given. */
+  /** The bytes of log that a node applies before a snapshot is due. Default: 1 MiB. */
   readonly snapshotLogBytesMin?: number;
-  /** Longest time a sync takes at first, in milliseconds; 1 if not given. */
+  /** The initial limit on the time of a disk sync, in milliseconds. Default: 1. */
   readonly syncMsMax?: number;
-  /** Size of a snapshot's chunks in bytes; that of production if not given. */
+  /** The size of a snapshot's chunks in bytes. Default: the size in production. */
   readonly snapshotChunkBytes?: number;
   /**
-   * Whether states of machines may differ, because some are wrong on purpose: I13 is then not
-   * checked.
+   * Whether the nodes' states may differ, because a test uses a faulty state machine on purpose.
+   * Invariant I13 (equal logs give equal states) is then not checked.
    */
   readonly statesMayDiffer?: boolean;
 }
 
-/** The parts in which kinds of clusters differ. */
+/** The members and the storage of a cluster, which the creator of a `BaseCluster` supplies. */
 export interface ClusterParts {
-  /** The first members. */
+  /** The initial configuration. */
   readonly configuration: Configuration;
   /** Makes the disk of a node. */
   readonly createStorage: (id: NodeId, options: ModelStorageOptions) => NodeStorage;
-  /** Whether an error of a disk means that its node can never start again; none if not given. */
+  /** Whether a storage error means that its node can never start again. Default: no error does. */
   readonly isCorruption?: (error: unknown) => boolean;
-  /** Returns the observer that calls the invariant checker; the checker itself if not given. */
+  /**
+   * Wraps the invariant checker in an observer that calls it. Default: the checker is not wrapped.
+   */
   readonly wrapChecker?: (checker: NodeObserver) => NodeObserver;
 }

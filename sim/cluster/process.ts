@@ -1,12 +1,13 @@
-// A simulated process, which can be started, stopped and paused. Work of a stopped process is
-// dropped; work of a paused one waits.
+// The operating-system process of a `SimulatedNode`, which passes its inputs and timers through
+// this class. Work for a paused process waits until the process resumes. A callback that was
+// created before a crash or a restart is dropped.
 
 /** Runs the work of a process, delays it or drops it. */
 export class SimulatedProcess {
   #life = 0;
   #waiting: (() => void)[] | null = null;
 
-  /** Counts starts and stops: equal numbers mean the same run. */
+  /** Counts starts and stops. Two equal readings mean that neither happened in between. */
   get life(): number {
     return this.#life;
   }
@@ -16,7 +17,9 @@ export class SimulatedProcess {
     return this.#waiting !== null;
   }
 
-  /** Begins or ends a run. */
+  /**
+   * Records a start or a stop. This ends a pause, and drops all waiting work and older callbacks.
+   */
   renew(): void {
     this.#life++;
     this.#waiting = null;
@@ -40,7 +43,10 @@ export class SimulatedProcess {
     else this.#waiting.push(work);
   }
 
-  /** Returns a function that does `work` later, unless the process has stopped by then. */
+  /**
+   * Wraps `work` in a callback that does nothing if the process has stopped or restarted since this
+   * call. During a pause, the callback waits as `run` does.
+   */
   during(work: () => void): () => void {
     const life = this.#life;
     const ifAlive = () => {

@@ -1,4 +1,5 @@
-// Tracks the requests of clients. Each ends once, with a reply or with the end of its node.
+// Tracks client requests for `BaseCluster`, and checks that each ends once: with a reply, or with
+// the crash of its node.
 //
 // I39: A node ends every request by its deadline.
 //
@@ -8,7 +9,7 @@
 // 3. The follower still has not replied after a further second of running time.
 //
 // Exceptions:
-// - A node may be late by `LATE_MS_MAX`, because it checks deadlines only now and then, and may be
+// - A node may be late by `LATE_MS_MAX`, because it checks deadlines only periodically, and may be
 //   busy.
 // - The time in which a node is paused does not count.
 
@@ -18,10 +19,10 @@ import type { Input, Reply, RequestId } from "@raftkv/core/replica";
 import type { EventQueue } from "../clock/event_queue.ts";
 import type { Trace } from "../observe/trace.ts";
 
-/** End of a request for its client. */
+/** The outcome of a request, as its client sees it. */
 export type RequestEnd<Result> =
   | Reply<Result>
-  /** The node ended or was down. It is not known whether the request had an effect. */
+  /** The node crashed or was down. The request may or may not have taken effect. */
   | { readonly kind: "disconnected"; readonly requestId: RequestId };
 
 /** Options of a request. */
@@ -35,26 +36,26 @@ export interface RequestOptions<Result> {
   readonly onEnd?: (end: RequestEnd<Result>) => void;
 }
 
-/** A request without an end. */
+/** A request that has not ended yet. */
 export interface OpenRequest {
-  /** Its number. */
+  /** The id of the request. */
   readonly requestId: RequestId;
   /** Kind of request. */
   readonly kind: Input["kind"];
-  /** The node that took it. */
+  /** The node to which the client sent the request. */
   readonly node: NodeId;
   /** When it began, in milliseconds of virtual time. */
   readonly sinceMs: number;
   /** Longest time that it may take, in milliseconds of the node's clock. */
   readonly timeoutMs: number;
-  /** When it must have ended, by that clock. */
+  /** The deadline of the request, on the node's monotonic clock. */
   readonly deadlineMs: number;
 }
 
 /** A request that has not ended. */
 interface Pending<Result> extends OpenRequest {
   readonly onEnd: RequestOptions<Result>["onEnd"];
-  /** Running time of the node at its first step after the deadline; null before. */
+  /** The node's running time at its first turn after the deadline; null until then. */
   overdueSinceMs: number | null;
 }
 
@@ -73,23 +74,23 @@ export class Requests<Result> {
   readonly #open = new Map<RequestId, Pending<Result>>();
   #last = 0;
 
-  /** Begins with none. */
+  /** Creates a tracker without requests. */
   constructor(queue: EventQueue, trace: Trace) {
     this.#queue = queue;
     this.#trace = trace;
   }
 
-  /** Those that have not ended, oldest first. */
+  /** The requests that have not ended, oldest first. */
   get open(): Iterable<OpenRequest> {
     return this.#open.values();
   }
 
-  /** Number of requests without an end. */
+  /** The number of requests that have not ended. */
   get openCount(): number {
     return this.#open.size;
   }
 
-  /** Whether any of this kind has not ended. */
+  /** Whether a request of this kind is still open. */
   isAnyOpen(kind: Input["kind"]): boolean {
     return this.#open.values().some((open) => open.kind === kind);
   }
@@ -108,10 +109,10 @@ export class Requests<Result> {
   }
 
   /**
-   * Checks the deadlines after a step of a node. A node may be paused over a deadline, but must end
-   * the request soon after.
+   * Checks the deadlines of a node's requests after the node has processed its inputs. A node may
+   * be paused past a deadline, but must end the request soon after it resumes.
    *
-   * @param runningMs Running time by its clock `nowMs`, without pauses.
+   * `nowMs` is the node's monotonic clock, and `runningMs` is that reading minus all pauses.
    */
   onTurn(
     node: NodeId,
@@ -128,7 +129,7 @@ export class Requests<Result> {
     }
   }
 
-  /** A node has answered. */
+  /** Ends a request with the node's reply. Throws if the request is not open. */
   onReply(reply: Reply<Result>): void {
     const { requestId } = reply;
     const open = this.#open.get(requestId);
@@ -139,9 +140,7 @@ export class Requests<Result> {
     open.onEnd?.(reply);
   }
 
-  /**
-   * Ends the requests of a node that has ended: clients see the connection break a moment later.
-   */
+  /** Ends the requests of a crashed node. Their clients see the connection break 1 ms later. */
   onNodeEnded(node: NodeId): void {
     for (const [requestId, open] of this.#open) {
       if (open.node !== node) continue;

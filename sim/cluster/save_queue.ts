@@ -1,17 +1,17 @@
-// The queue of snapshots for a simulated disk, which saves one at a time: those of the replica and
-// those of an operator.
+// Makes a `SimulatedNode` save one snapshot at a time. The queue is needed because both the replica
+// and the `compaction` fault, which plays an operator, request snapshots.
 
 import type { SnapshotMeta } from "@raftkv/core/raft";
 import type { StateSnapshot } from "@raftkv/core/replica";
 import type { NodeStorage } from "../storage/node_storage.ts";
 
-/** The snapshots of one node. */
+/** The snapshots of one node that are being saved or wait for their turn. */
 export class SaveQueue {
   readonly #storage: NodeStorage;
   readonly #onEnd: (meta: SnapshotMeta | null) => void;
   #waiting: StateSnapshot[] = [];
 
-  /** Begins empty. `onEnd` gets each stored snapshot, or null if there was no room for it. */
+  /** Creates an empty queue. It calls `onEnd` after each save, with null if the disk was full. */
   constructor(storage: NodeStorage, onEnd: (meta: SnapshotMeta | null) => void) {
     this.#storage = storage;
     this.#onEnd = onEnd;
@@ -22,19 +22,20 @@ export class SaveQueue {
     return this.#waiting.length === 0;
   }
 
-  /** Saves a state, after those that wait. */
+  /** Saves a snapshot after all that are already queued. */
   add(capture: StateSnapshot): void {
     if (this.#waiting.push(capture) === 1) this.#begin(capture);
   }
 
-  /** The node ended, and its disk forgets what it was about to do. */
+  /** Discards the queued snapshots, because the node has crashed. */
   crash(): void {
     this.#waiting = [];
   }
 
   #begin(capture: StateSnapshot): void {
     this.#storage.saveSnapshot(capture, (meta) => {
-      // It stays in the queue during the callback, which may add the next one.
+      // The snapshot stays queued during the callback. If the callback adds another, `add`
+      // therefore leaves it to the lines below to start that one.
       this.#onEnd(meta);
       this.#waiting.shift();
       const [next] = this.#waiting;

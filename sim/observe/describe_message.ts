@@ -1,4 +1,4 @@
-// A message between nodes in one line, for traces.
+// Formats a message between nodes as one line of text, for traces and for the playground.
 
 import type { LogPosition, Message } from "@raftkv/core/raft";
 

@@ -1,5 +1,7 @@
-// Reachability marks: the situations that a run reached, and how often. A batch of runs that misses
-// one has tested less than it seems, and fails as vacuous.
+// Counts coverage marks. A mark is the name of a situation that the simulator should reach, such as
+// "two leaders at a time". Faults, workloads and observers count a mark when its situation occurs.
+// A batch of seeds fails if it never reaches a required mark, because its checks may then have
+// passed without testing anything.
 
 /** Counts reached marks. */
 export class Marks {
@@ -10,7 +12,7 @@ export class Marks {
     this.#counts.set(mark, (this.#counts.get(mark) ?? 0) + 1);
   }
 
-  /** Returns the number of times that it was reached. */
+  /** Returns the number of times that a mark was reached. */
   count(mark: string): number {
     return this.#counts.get(mark) ?? 0;
   }

@@ -1,5 +1,6 @@
-// A node as observers see it: its own status, and the state that its disk would leave after a
-// crash.
+// The read-only view of a node that observers, such as the invariant checks, receive. It shows the
+// node's status in memory, and the durable state that would survive a crash. Both `SimulatedNode`
+// and the simulator of whole server processes (`sim/nodes`) provide this view.
 
 import type {
   Configuration,
@@ -22,23 +23,32 @@ export interface ObservableDisk {
   termAt(index: LogIndex): Term | null;
   /** The last compacted entry; 0 if there is none. */
   readonly baseIndex: LogIndex;
-  /** The last entry that a snapshot covers, whether its node knows that or not. */
+  /**
+   * The last entry that a snapshot on disk covers, even if the node has not yet been told of it.
+   */
   readonly snapshotIndex: LogIndex;
   /** Whether `index` is compacted away. */
   isCompacted(index: LogIndex): boolean;
-  /** Whether the entry at `index` was lost to damage; its term is known nevertheless. */
+  /**
+   * Whether the content of the entry at `index` was lost to disk damage. Its term is still known.
+   */
   isLost(index: LogIndex): boolean;
-  /** Whether every snapshot that reaches the log was lost to damage: the node waits for another. */
+  /**
+   * Whether disk damage has destroyed every snapshot from which the log could be replayed. The node
+   * then waits for a snapshot from a peer.
+   */
   readonly isStateLost: boolean;
-  /** The last applied entry that is recorded, if any is. */
+  /** The node's record on disk of the last entry that it applied, if there is such a record. */
   readonly lastApplied?: LogPosition | null;
-  /** Whether it lacks entries that it held before it was set back to an earlier state. */
+  /**
+   * Whether the disk was rolled back to an older copy, and its log is still shorter than it was.
+   */
   readonly isSetBack?: boolean;
 }
 
 /** A node as an observer sees it. */
 export interface ObservableNode {
-  /** The node. */
+  /** The id of the node. */
   readonly id: NodeId;
   /** The id of its data directory. */
   readonly incarnation: string;
@@ -48,7 +58,7 @@ export interface ObservableNode {
   readonly disk: ObservableDisk;
   /** Returns its own status, or null while it is down. */
   status(): NodeStatus | null;
-  /** The members in force for it, or null while it is down. */
+  /** The configuration that the node currently uses, or null while it is down. */
   readonly configuration: Configuration | null;
   /** Index of that configuration in its log, or null while it is down. */
   readonly configurationIndex: number | null;

@@ -1,14 +1,15 @@
-// Observers of a simulated cluster. They are called for every event of its nodes, at the moment at
-// which it happens, and throw if it breaks a rule.
+// The hooks through which invariant checks and coverage counters watch a simulated cluster. Nodes
+// call the hooks synchronously, at the moment of each event. An observer that checks a rule throws
+// when an event breaks it.
 
 import type { Entry, Envelope, NodeId, PersistBatch, SnapshotMeta } from "@raftkv/core/raft";
 import type { Input, Reply } from "@raftkv/core/replica";
 import type { ObservableNode } from "./observable_node.ts";
 
-/** Inputs of a node that are no messages. */
+/** An input of a node other than a message, such as a tick or a client's request. */
 export type NodeInput = Exclude<Input, { readonly kind: "message" }>;
 
-/** Events of nodes. */
+/** The hooks for the events of a node. A batch is one write of term, vote and log entries. */
 export interface NodeObserver {
   /** Called after a step of a node, before the messages of that step leave. */
   onStepped(node: ObservableNode): void;
@@ -16,9 +17,11 @@ export interface NodeObserver {
   onSent(node: ObservableNode, envelope: Envelope): void;
   /** Called when the encoded bytes of a message enter the network. */
   onPosted(node: ObservableNode, to: NodeId, bytes: Uint8Array): void;
-  /** Called before the messages that have waited for a batch are sent. */
+  /** Called before a node sends the messages that it held back until a batch was durable. */
   onReleased(node: ObservableNode, envelopes: readonly Envelope[]): void;
-  /** Called when a link delivers bytes to a running node, under the id of a peer. */
+  /**
+   * Called when a running node gets bytes that claim to come from `from`, before it decodes them.
+   */
   onDelivered(node: ObservableNode, from: NodeId, bytes: Uint8Array): void;
   /** Called before a node handles a message. */
   onReceived(node: ObservableNode, from: NodeId, message: Envelope["message"]): void;
@@ -26,9 +29,9 @@ export interface NodeObserver {
   onTold(node: ObservableNode, input: NodeInput): void;
   /** Called when a node gives its disk a batch to write. */
   onWriting(node: ObservableNode, batch: PersistBatch): void;
-  /** Called when a batch becomes durable, before the observed disk shows it. */
+  /** Called when a batch becomes durable, before `node.disk` includes it. */
   onPersisting(node: ObservableNode, batch: PersistBatch): void;
-  /** Called once the observed disk shows a durable batch. */
+  /** Called once `node.disk` includes a durable batch. */
   onPersisted(node: ObservableNode, batch: PersistBatch): void;
   /** Called when a node has saved a snapshot. */
   onSnapshot(node: ObservableNode, meta: SnapshotMeta): void;
@@ -44,19 +47,19 @@ export interface NodeObserver {
   onStarted(node: ObservableNode): void;
 }
 
-/** Events around nodes. */
+/** The hooks for the events of disks, links and clients. */
 export interface EnvironmentObserver {
-  /** Something happened to a node's files. */
+  /** Called when a node's storage has recovered from a torn write or a full disk. */
   onDiskEvent(id: NodeId, event: DiskEvent): void;
-  /** A link dropped a frame that was not as it was sent. */
+  /** Called when a link drops a corrupt frame. */
   onFrameDropped(from: NodeId, to: NodeId): void;
-  /** A node ends a client's request. */
+  /** Called when a node replies to a client's request. */
   onReplied?(node: ObservableNode, reply: Reply<unknown>): void;
 }
 
 /**
- * An observer of all events; it may implement some of them. It changes nothing and draws no random
- * numbers.
+ * All hooks. An observer may implement only some of them. It must not change the simulation or draw
+ * random numbers, so that adding an observer never changes a run.
  */
 export interface SimulationObserver extends NodeObserver, EnvironmentObserver {}
 
@@ -70,7 +73,7 @@ export type DiskEvent = "torn_tail_cut" | "room_again";
 export class SimulationObservers implements SimulationObserver {
   readonly #all: Partial<SimulationObserver>[];
 
-  /** Begins with these. */
+  /** Creates a list that begins with these observers. */
   constructor(witnesses: readonly Partial<SimulationObserver>[]) {
     this.#all = [...witnesses];
   }

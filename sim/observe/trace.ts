@@ -1,12 +1,16 @@
-// The events of a simulation: as one number, equal in all runs of a seed; as the last events, to
-// find the cause of a failure; and as lines on request.
+// Records the events of a simulation: each message that a node sends, and notes such as "n1
+// starts". The trace offers them in three forms:
+//
+// - A digest of all events. Two runs of the same seed must give the same digest.
+// - The last 200 events, which the report of a failed run shows.
+// - A line of text for every event, if the caller sets `onLine`.
 
 import { decodeMessage } from "@raftkv/core/codec";
 import type { NodeId } from "@raftkv/core/raft";
 import type { EventQueue } from "../clock/event_queue.ts";
 import { describeMessage } from "./describe_message.ts";
 
-/** Number of last events that are kept. */
+/** The number of most recent events that the trace keeps. */
 const KEPT_EVENTS = 200;
 
 /** A message as it leaves a node. */
@@ -24,7 +28,7 @@ interface Event {
   readonly what: TracedMessage | string;
 }
 
-/** A running FNV-1a hash over everything that nodes sent and clients were told, with its time. */
+/** Hashes every message and note with its time (FNV-1a), and keeps the most recent ones. */
 export class Trace {
   readonly #queue: EventQueue;
   #hash = 0x811c9dc5;
@@ -34,15 +38,15 @@ export class Trace {
   readonly #timeWords = new Uint32Array(this.#time.buffer);
   /** Receives each event as a line, if set. */
   onLine: ((line: string) => void) | null = null;
-  /** Takes every event that is no message. */
+  /** Receives the text of each note, if set. */
   onNote: ((what: string) => void) | null = null;
 
-  /** Begins with nothing, by the clock of `queue`. */
+  /** Creates an empty trace, which takes the times of events from `queue`. */
   constructor(queue: EventQueue) {
     this.#queue = queue;
   }
 
-  /** The number so far, as text. */
+  /** The number of events so far and their hash, as text. */
   get digest(): string {
     return `${this.#count}-${this.#hash.toString(16).padStart(8, "0")}`;
   }
@@ -59,14 +63,14 @@ export class Trace {
     return events.map(lineOf);
   }
 
-  /** Something happened. */
+  /** Records a note, which is any event other than a message. */
   note(what: string): void {
     for (let at = 0; at < what.length; at++) this.#mix(what.charCodeAt(at));
     this.#keep(what);
     this.onNote?.(what);
   }
 
-  /** A node sends a message. */
+  /** Records that a node sends a message. */
   message(message: TracedMessage): void {
     const { from, to, bytes } = message;
     for (let at = 0; at < from.length; at++) this.#mix(from.charCodeAt(at));
@@ -85,7 +89,7 @@ export class Trace {
     this.onLine?.(lineOf(event));
   }
 
-  /** Four bytes at a time: this walks over everything that is ever sent. */
+  /** Hashes four bytes at a time for speed, since every byte that is sent passes through here. */
   #mixAll(bytes: Uint8Array): void {
     const { length } = bytes;
     let hash = this.#hash;
