@@ -1,4 +1,6 @@
-// Faults of operators: changes of the membership and of the leader, and lost disks.
+// The fault classes that disturb a cluster as an operator could: membership changes, leadership
+// transfers, forced elections, forced snapshots, and the replacement of a node whose disk is lost.
+// A run enables those that its plan names. `fault_budget.ts` keeps them from destroying a majority.
 
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { FaultClass, FaultPhase } from "./fault.ts";
@@ -26,8 +28,9 @@ function change(phase: FaultPhase): void {
 }
 
 /**
- * Makes a node campaign at once although a leader lives, by a message that only a leader may send.
- * The leader does not know of it, so runs with lease reads leave this out.
+ * Makes a random node start an election at once, even if the leader is healthy, by forging a
+ * `timeout_now` message. Runs with lease reads skip this fault: a real leader gives up its lease
+ * when it sends that message, but here the leader would go on serving reads.
  */
 function campaign(phase: FaultPhase): void {
   const { world, marks } = phase;
@@ -51,21 +54,22 @@ function campaign(phase: FaultPhase): void {
   });
 }
 
-/** Makes a node save its state now, whether that is due or not, and compact its log. */
+/** Makes a node take a snapshot now, even if none is due, and compact its log. */
 function compact(phase: FaultPhase, node: SimulatedNode<unknown>): void {
   const capture = node.isPaused || !node.saves.isEmpty ? null : node.capture();
   const status = node.status();
   if (capture === null || status === null) return;
   const { index, term } = capture.point.last;
   if (index <= status.snapshotIndex) return;
-  // An entry that is not durable yet could survive a crash in the snapshot, but not in the log.
+  // Skip the snapshot if its last entry is not durable yet. After a crash, that entry could be in
+  // the snapshot but missing from the log.
   if (!node.disk.isCompacted(index) && node.disk.termAt(index) !== term) return;
   phase.note(`compaction: ${node.id} at ${index}`);
   phase.marks.hit("a snapshot was taken out of turn");
   node.saves.add(capture);
 }
 
-/** Faults of operators. */
+/** The fault classes of this file, for `FAULT_CLASSES`. */
 export const CLUSTER_FAULTS: readonly FaultClass[] = [
   {
     name: "membership",

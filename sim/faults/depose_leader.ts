@@ -1,7 +1,12 @@
-// Deposes a leader as fast as possible, within the time of its lease. One node has not heard the
-// leader for long and asks for votes. At that moment the leader is cut off from the others, and
-// their links to it break or they restart. Independent faults do not coincide like this within an
-// election timeout.
+// The fault class `coup`, which tests lease reads. It tries to get a new leader elected while the
+// old leader's lease is still valid:
+//
+// 1. It cuts one node off from the leader, until that node times out and asks for votes.
+// 2. It then isolates the leader from all nodes.
+// 3. At the same moment, most other nodes restart or see their link to the leader break. Either can
+//    make a node forget the leader, and so vote sooner.
+//
+// Independent faults would hardly ever coincide like this within one election timeout.
 
 import type { NodeId } from "@raftkv/core/raft";
 import type { FaultClass, FaultPhase } from "./fault.ts";
@@ -33,7 +38,7 @@ function deposeLeader(phase: FaultPhase): void {
   });
 }
 
-/** Breaks a node's link to the leader, restarts the node, or does neither, by chance. */
+/** Breaks a node's link to the leader, restarts the node, or does neither, at random. */
 function loseFaith(phase: FaultPhase, { leader, id }: { leader: NodeId; id: NodeId }): void {
   const { world } = phase;
   const dice = phase.random();
@@ -44,7 +49,7 @@ function loseFaith(phase: FaultPhase, { leader, id }: { leader: NodeId; id: Node
   }
 }
 
-/** A leader is deposed as fast as can be. */
+/** Deposes the leader as fast as possible, at random times. */
 export const DEPOSE_LEADER: FaultClass = {
   name: "coup",
   what: "the leader is cut off while another asks for votes, and the others forget about it",

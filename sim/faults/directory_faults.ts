@@ -1,4 +1,9 @@
-// Faults of operators who copy the data directory of a member.
+// Two fault classes in which an operator misuses a copy of a member's data directory:
+//
+// - `set_back` restarts a member on an older copy, as after the rollback of a virtual machine. The
+//   member either halts and is replaced, or receives the missing entries again.
+// - `run_twice` starts a copy while the member is running. The copy must exit, which
+//   `second_run.ts` checks.
 
 import type { HardState, LogIndex } from "@raftkv/core/raft";
 import type { SimulatedNode } from "../cluster/node.ts";
@@ -10,11 +15,11 @@ import { mayForget } from "./fault_budget.ts";
 
 /** A copy of a running node's directory. */
 interface DirectoryCopy {
-  /** The term and vote that it holds. */
+  /** The term and vote in the copy. */
   readonly hardState: HardState;
-  /** Last entry of its log. */
+  /** The index of the last log entry in the copy. */
   readonly lastIndex: LogIndex;
-  /** Puts it in the directory's place. */
+  /** Replaces the node's directory with the copy. */
   readonly restore: () => void;
 }
 
@@ -25,8 +30,9 @@ function copyOf({ disk, storage }: SimulatedNode<unknown>): DirectoryCopy {
 }
 
 /**
- * Whether the copy has the node's vote and its configuration. No node can find out that these are
- * forgotten: the vote could be given twice, and former members could elect a leader of their own.
+ * Whether the copy contains the node's current term, vote and configuration. The fault never rolls
+ * those back, because no node could detect the loss. The node could then vote twice in a term, or
+ * former members could elect a leader of their own.
  */
 function isCurrent(copy: DirectoryCopy, node: SimulatedNode<unknown>): boolean {
   const { term, votedFor } = node.disk.hardState;
@@ -34,7 +40,11 @@ function isCurrent(copy: DirectoryCopy, node: SimulatedNode<unknown>): boolean {
     (node.configurationIndex ?? 0) <= copy.lastIndex;
 }
 
-/** Starts a node again on a copy of its directory, as soon as that forgets something and may. */
+/**
+ * Restarts a node on an older copy of its directory. Waits until that would lose log entries and
+ * `mayForget` allows the loss. Gives up once the copy's term, vote or configuration is outdated, or
+ * if the run cannot add a replacement node.
+ */
 function setBack(phase: FaultPhase, node: SimulatedNode<unknown>, copy: DirectoryCopy): void {
   const { disk, id } = node;
   const { state, world } = phase;
@@ -44,7 +54,7 @@ function setBack(phase: FaultPhase, node: SimulatedNode<unknown>, copy: Director
     return phase.after(phase.between(100, 5_000), () => setBack(phase, node, copy));
   }
   world.crash(id);
-  // The crash may have left more on the disk.
+  // Check again, because a write in progress may have reached the disk during the crash.
   if (isCurrent(copy, node) && isDue()) {
     phase.note(`set_back: ${id} from ${disk.lastIndex} to ${copy.lastIndex}`);
     copy.restore();
@@ -55,7 +65,7 @@ function setBack(phase: FaultPhase, node: SimulatedNode<unknown>, copy: Director
   world.start(id);
 }
 
-/** Replaces the member once it has ended, unless it was sent again what it had forgotten. */
+/** Replaces the member once it halts. Stops watching if its log regains its former length. */
 function replaceOnceRefused(phase: FaultPhase, node: SimulatedNode<unknown>): void {
   phase.after(500, () => {
     if (phase.world.lost.has(node.id)) join(phase, { votes: true, replaces: node.id });
@@ -63,19 +73,19 @@ function replaceOnceRefused(phase: FaultPhase, node: SimulatedNode<unknown>): vo
   });
 }
 
-/** Starts a copy of a member beside it; both reach the same peer. */
+/** Picks a member and a peer, and lets two processes of the member connect to that peer. */
 function startTwice(phase: FaultPhase): void {
   const nodes = phase.world.nodes.filter(({ id }) => phase.world.hasStarted(id));
   if (nodes.length < 2) return;
   const one = phase.oneOf(nodes);
   const other = phase.oneOf(nodes.filter((each) => each !== one));
-  // Of each pair the node with the smaller id dials.
+  // Of two nodes, the one with the smaller id opens the connection.
   const [member, peer] = one.id < other.id ? [one, other] : [other, one];
   phase.note(`run_twice: ${member.id}, at ${peer.id}`);
   runTwice(phase, { member, peer });
 }
 
-/** A member whose directory comes back older. */
+/** Restarts a member on an older copy of its data directory. */
 export const SET_BACK: FaultClass = {
   name: "set_back",
   what: "a member comes back with an older directory: it ends and is replaced",
@@ -89,7 +99,7 @@ export const SET_BACK: FaultClass = {
   },
 };
 
-/** A member whose directory runs twice. */
+/** Runs a second process on a copy of a member's data directory. */
 export const RUN_TWICE: FaultClass = {
   name: "run_twice",
   what: "a copy of a member is started beside it: the copy ends",

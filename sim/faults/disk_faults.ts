@@ -1,4 +1,8 @@
-// Faults of files, in runs on the production store.
+// The fault classes of storage: crashes between disk operations, I/O errors, failed syncs, full
+// disks and flipped bits. A run enables those that its plan names.
+//
+// Most of them need a run "on files", in which nodes use the production store on a simulated file
+// system, and do nothing in other runs. Only `bit_flip` works on the storage model too.
 
 import type { NodeId } from "@raftkv/core/raft";
 import { FileStorage } from "../storage/file_storage.ts";
@@ -12,14 +16,14 @@ interface OnFiles {
   readonly storage: FileStorage;
 }
 
-/** Returns a running node with files, or null. */
+/** Returns a random running node, or null if there is none or it does not use `FileStorage`. */
 function anyOnFiles(phase: FaultPhase): OnFiles | null {
   const node = phase.anyUp();
   if (node === null || !(node.storage instanceof FileStorage)) return null;
   return { id: node.id, storage: node.storage };
 }
 
-/** Lets something happen to the files of some node again and again, so often on average. */
+/** Calls `happen` with a random running node on files, on average once in `meanMs`. */
 function everyOnFiles(phase: FaultPhase, meanMs: number, happen: (found: OnFiles) => void): void {
   phase.every(meanMs, () => {
     const found = anyOnFiles(phase);
@@ -27,7 +31,7 @@ function everyOnFiles(phase: FaultPhase, meanMs: number, happen: (found: OnFiles
   });
 }
 
-/** Starts a node once it has ended, as a supervisor does. */
+/** Checks a node every `pauseMs`, and restarts it once it is down, as a process supervisor does. */
 function supervise(phase: FaultPhase, id: NodeId, pauseMs: number): void {
   phase.after(pauseMs, () => {
     const { isUp, isStarting } = phase.world.node(id);
@@ -36,7 +40,10 @@ function supervise(phase: FaultPhase, id: NodeId, pauseMs: number): void {
   });
 }
 
-/** Lets something happen at one of a node's next disk operations, or of its next syncs. */
+/**
+ * Calls `happen` once, right before a random one of the node's next disk operations. With `isSync`,
+ * only syncs count. If `happen` throws, the operation fails.
+ */
 function atSomeOperation(
   phase: FaultPhase,
   { storage, isSync = false }: { readonly storage: FileStorage; readonly isSync?: boolean },
@@ -51,7 +58,7 @@ function atSomeOperation(
   };
 }
 
-/** Faults of files. */
+/** The fault classes of storage, except for `FAILED_SYNC`. */
 export const DISK_FAULTS: readonly FaultClass[] = [
   {
     name: "crash_writing",
@@ -136,7 +143,8 @@ export const DISK_FAULTS: readonly FaultClass[] = [
 ];
 
 /**
- * Makes syncs fail. It is drawn from a separate generator, so it changes nothing else in a plan.
+ * Makes a sync fail. A plan chooses this class with a separate random generator, so that the choice
+ * does not affect the rest of the plan.
  */
 export const FAILED_SYNC: FaultClass = {
   name: "failed_sync",
@@ -154,7 +162,10 @@ export const FAILED_SYNC: FaultClass = {
   },
 };
 
-/** Damages the disk of a node that is down; returns the place, or null if there is nothing. */
+/**
+ * Damages the disk of a node that is down. Returns a description of the damaged place, or null if
+ * the disk holds nothing to damage.
+ */
 function damage({ random }: FaultPhase, { storage, disk }: SimulatedNode<unknown>): string | null {
   if (storage instanceof FileStorage) {
     const place = storage.flipBit(random);
@@ -166,7 +177,7 @@ function damage({ random }: FaultPhase, { storage, disk }: SimulatedNode<unknown
   return `entry ${index}`;
 }
 
-/** Replaces a node as soon as its directory is refused. */
+/** Replaces a restarting node if it refuses its damaged directory. Stops watching once it is up. */
 function replaceOnceLost(phase: FaultPhase, id: NodeId): void {
   phase.after(500, () => {
     if (phase.world.lost.has(id)) join(phase, { votes: true, replaces: id });

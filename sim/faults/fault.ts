@@ -1,4 +1,7 @@
-// Classes of faults, and the phase of a run in which they happen.
+// The interface between a run and its faults. A fault class is one kind of fault, such as crashes
+// or dropped messages. A run begins with a fault phase, in which it injects the classes that its
+// plan names, and then heals the cluster. Each class gets its own `FaultPhase` object, with which
+// it draws random numbers and schedules its faults.
 
 import type { Random } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";
@@ -7,41 +10,41 @@ import type { Cluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { Marks } from "../observe/marks.ts";
 
-/** Cluster as faults see it. It is typed for any state machine: faults do not look inside. */
-// deno-lint-ignore no-explicit-any -- a cluster's type is invariant in its answers: unknown fits none
+/** The cluster under test. Its state machine may be of any type, since faults never inspect it. */
+// deno-lint-ignore no-explicit-any -- Cluster is invariant in Result, so unknown would not fit
 export type World = Cluster<any>;
 
-/** A class of faults, in one run on or off as a whole. */
+/** One kind of fault. A run either enables or disables the whole class. */
 export interface FaultClass {
   /** Its name, as `--without` takes it. */
   readonly name: string;
   /** Description for `--help`, in a few words. */
   readonly what: string;
-  /** Lets it happen from now on until the phase is over, and draws its rate. */
+  /** Schedules faults of this class until the phase is over, at a rate that it draws at random. */
   begin(phase: FaultPhase): void;
 }
 
 /** State that all faults of one run share. */
 export interface FaultState {
-  /** Whether nothing may begin any more. */
+  /** Whether the fault phase is over, so that no new fault may begin. */
   isOver: boolean;
   /** Voters whose removal was requested and not answered yet. */
   readonly leaving: Set<NodeId>;
-  /** Nodes whose disk was made to fail or was damaged: they may end by themselves. */
+  /** Nodes whose disk a fault has made fail or has damaged. They may halt with a disk error. */
   readonly harmed: Set<NodeId>;
-  /** Nodes whose disk was damaged or set back and may turn out to be lost. */
+  /** Nodes whose disk was damaged or rolled back. The fault budget counts their disks as lost. */
   readonly doubtful: Set<NodeId>;
-  /** Nodes whose disk was set back: they may end by themselves. */
+  /** Nodes whose disk was rolled back to an older copy. They may halt with `LogSetBackError`. */
   readonly setBack: Set<NodeId>;
 }
 
-/** The time of faults in one run. */
+/** The means by which one fault class acts on the cluster during the fault phase of a run. */
 export class FaultPhase {
   /** Cluster in which the faults happen. */
   readonly world: World;
   /** The random generator of this class of faults. Nothing else draws from it. */
   readonly random: Random;
-  /** Records the marks that were reached. */
+  /** Counts the coverage marks, the noteworthy situations that the run has reached. */
   readonly marks: Marks;
   /** State that all faults share. */
   readonly state: FaultState;
@@ -69,12 +72,12 @@ export class FaultPhase {
     return choices[Math.floor(this.random() * choices.length)] as T;
   }
 
-  /** Any node that was ever started. */
+  /** Returns a random one of the nodes that were ever started. It may be down. */
   anyNode(): SimulatedNode<unknown> {
     return this.oneOf(this.world.nodes.filter(({ id }) => this.world.hasStarted(id)));
   }
 
-  /** Any node that runs, or null. */
+  /** Returns a random running node, or null if all are down. */
   anyUp(): SimulatedNode<unknown> | null {
     return this.oneOf<SimulatedNode<unknown> | undefined>(
       this.world.nodes.filter(({ isUp }) => isUp),
@@ -86,7 +89,7 @@ export class FaultPhase {
     this.world.trace.note(`* ${what}`);
   }
 
-  /** Does something later, unless the phase is over by then. */
+  /** Runs `work` in `delayMs`, unless the phase is over by then. */
   after(delayMs: number, work: () => void): void {
     this.world.queue.after(delayMs, () => {
       if (!this.state.isOver) work();

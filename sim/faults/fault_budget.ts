@@ -1,10 +1,15 @@
-// Limits the faults that lose data. A majority of every configuration that may be in force keeps
-// its disks, because no cluster can survive more.
+// Limits the faults that destroy data. A fault asks these functions before it destroys, damages or
+// rolls back a disk, or removes a voter. They ensure that a majority of every configuration that a
+// node may be using keeps its disks intact. Raft cannot survive a greater loss, so a run would then
+// fail without a bug.
 
 import type { Configuration, NodeId } from "@raftkv/core/raft";
 import type { FaultPhase, World } from "./fault.ts";
 
-/** Whether the disk of `id` may be lost as well. */
+/**
+ * Whether every configuration keeps a majority of intact disks if `id` loses its disk too. This
+ * must hold both before and after the removals that are pending.
+ */
 export function mayLoseDisk({ world, state }: FaultPhase, id: NodeId): boolean {
   if (world.lost.has(id)) return false;
   const lost = new Set([...world.lost, ...state.doubtful, id]);
@@ -14,9 +19,9 @@ export function mayLoseDisk({ world, state }: FaultPhase, id: NodeId): boolean {
 }
 
 /**
- * Whether a member may come back without the end of its log. A majority must hold that whole log
- * without it. Otherwise a leader could be elected without an acknowledged entry, and no node could
- * detect that.
+ * Whether a member may restart without the end of its log. The other nodes that hold its whole log
+ * must form a majority. Otherwise a node that lacks an acknowledged entry could become leader, and
+ * no node could detect that.
  */
 export function mayForget(phase: FaultPhase, id: NodeId): boolean {
   const { world, state } = phase;
@@ -47,7 +52,10 @@ export function mayLeave(
     hasMajority(left, new Set([...world.lost, ...state.doubtful]));
 }
 
-/** Every configuration that a node last saw in force. A stale one only makes this more careful. */
+/**
+ * Returns the last configuration of each node that has started and still has its disk. An outdated
+ * configuration only makes the limits stricter.
+ */
 function configurationsInUse(world: World): readonly Voters[] {
   return world.nodes.filter(({ id }) => !world.lost.has(id) && world.hasStarted(id))
     .map((node) => node.lastConfiguration);

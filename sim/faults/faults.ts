@@ -1,5 +1,6 @@
-// All classes of faults. Each run draws some of them (swarm testing: a run in which everything
-// fails hides what a single fault would show).
+// The list of all fault classes, from which `planOf` draws a random subset for each run. This is
+// swarm testing: if every run enabled every class, some faults would hide the bugs that others
+// expose.
 
 import { CLUSTER_FAULTS } from "./cluster_faults.ts";
 import { DEPOSE_LEADER } from "./depose_leader.ts";
@@ -12,7 +13,10 @@ import { IMPOSTOR_FAULTS } from "./impostor_faults.ts";
 import { UPGRADE } from "./upgrade.ts";
 import { WRONG_CLOCK } from "./wrong_clock.ts";
 
-/** Classes that a seed draws by themselves, so that they leave the rest of its plan as it is. */
+/**
+ * The classes that a plan draws after the others, each with a probability of its own. These draws
+ * do not affect a seed's cluster, timing or other faults.
+ */
 export const DRAWN_APART: ReadonlySet<FaultClass> = new Set([
   FAILED_SYNC,
   SET_BACK,
@@ -21,7 +25,7 @@ export const DRAWN_APART: ReadonlySet<FaultClass> = new Set([
   UPGRADE,
 ]);
 
-/** Every class of faults there is. */
+/** All fault classes. */
 export const FAULT_CLASSES: readonly FaultClass[] = [
   ...NETWORK_FAULTS,
   ...NODE_FAULTS,

@@ -1,5 +1,9 @@
-// Impostors: they connect to a node's port, or listen at a peer's address, and are not that peer.
-// The production code decides whether they are accepted: the node's own mesh, and the handshake.
+// Plays an impostor: a process that connects to a node, or listens at the address of the node's
+// peer, under a false identity. `impostor_faults.ts` chooses the identity and the message to send.
+//
+// The simulated network has no handshake. Each attempt therefore opens a production `Mesh` (the
+// transport of one node) with the target's identity, and runs the real handshake over a fake
+// socket. If that mesh accepts the impostor, the impostor's message reaches the simulated node.
 
 import type { Member, NodeId } from "@raftkv/core/raft";
 import { encodeMessageFrame } from "@raftkv/transport/frame";
@@ -25,16 +29,16 @@ import {
   type Refusal,
 } from "@raftkv/transport/links";
 
-/** Node to which an impostor connects. */
+/** The node that an impostor tries to deceive. */
 export interface TargetNode {
   readonly id: NodeId;
   /** The id of its data directory. */
   readonly incarnation: string;
   /** Peers to which it has links. */
   readonly peers: readonly Member[];
-  /** Takes a message off a link. */
+  /** Gives the node an encoded message. */
   deliver(from: NodeId, bytes: Uint8Array): void;
-  /** Reports that a link is up. */
+  /** Tells the node that a link is up. */
   step(input: { kind: "peer_up"; peer: NodeId; incarnation?: string }): void;
 }
 
@@ -42,40 +46,42 @@ export interface TargetNode {
 export interface ClaimedIdentity {
   /** Cluster that it claims to belong to. */
   readonly clusterId: string;
-  /** Its name. */
+  /** The node id that it claims. */
   readonly id: NodeId;
-  /** Incarnation that it claims to have. */
+  /** The id of the data directory that it claims. */
   readonly incarnation: string;
   /** Whether it knows the cluster's secret. */
   readonly knowsSecret: boolean;
 }
 
-/** Attempt of an impostor. */
+/** One attempt of an impostor to pass the handshake. */
 export interface ImpostorAttempt {
   /** Node to which it connects. */
   readonly target: TargetNode;
   /** The identity that it claims. */
   readonly identity: ClaimedIdentity;
-  /** Message that it sends after the handshake, accepted or not. */
+  /** The message that the impostor sends after the handshake, even if the node has refused it. */
   readonly message: Uint8Array;
-  /** It was turned away. Called in the same turn of the event loop, if at all. */
+  /** Called if the node refuses the impostor. The call comes before virtual time advances. */
   readonly onRefused: (refusal: Refusal) => void;
-  /** The impostor was accepted; `work` is the consequence for the node. */
+  /**
+   * Called if the node accepts the impostor. Running `work` passes the link or message to the node.
+   */
   readonly onAccepted: (work: () => void) => void;
 }
 
 /** The cluster that simulated nodes belong to. */
 export const CLUSTER_ID = "sim";
 
-/** A proof made with another secret. */
+/** Sends proofs that do not match the cluster's secret, and accepts any proof from the node. */
 const WRONG_PROOFS: PeerAuthenticator = {
   prove: () => Promise.resolve(new Uint8Array(32).fill(1)),
   verify: () => Promise.resolve(true),
 };
 
 /**
- * Connects to the node's port as a peer that looks for `receiver`, by mistake another than the
- * node.
+ * Connects the impostor to the target node. The handshake is addressed to `receiver`. If that is
+ * not the target, the impostor plays a peer that has dialed the wrong address.
  */
 export function connectAsPeer(attempt: ImpostorAttempt, receiver: NodeId): void {
   const { identity, target } = attempt;
@@ -93,7 +99,9 @@ export function connectAsPeer(attempt: ImpostorAttempt, receiver: NodeId): void 
   });
 }
 
-/** Sits at the address of the node's peer `peer`, which the node dials. */
+/**
+ * Makes the impostor listen at the address of `peer`, and lets the target node dial that address.
+ */
 export function listenAsPeer(attempt: ImpostorAttempt, peer: NodeId): void {
   const { identity, target } = attempt;
   const socket = new ImpostorSocket();
@@ -110,7 +118,8 @@ export function listenAsPeer(attempt: ImpostorAttempt, peer: NodeId): void {
 }
 
 /**
- * Runs the handshake correctly, except for the false identity. The node decides whether to go on.
+ * Runs the impostor's side of the handshake with the production code, but overwrites the fields in
+ * `changes` in each frame that it sends. Afterwards it sends the message, whatever the outcome.
  */
 function runHandshake(
   { message, onRefused }: ImpostorAttempt,
@@ -122,7 +131,7 @@ function runHandshake(
 ): void {
   const onEnd = (outcome: HandshakeResult) => {
     if (outcome.kind === "refused_by_peer" && outcome.refusal !== null) onRefused(outcome.refusal);
-    // Not before the other side has ended the conversation, too.
+    // Defer the message until the node has finished its side of the handshake too.
     queueMicrotask(() => socket.receive(encodeMessageFrame(message)));
   };
   const send = (bytes: Uint8Array) => {
@@ -139,7 +148,7 @@ function identityOf({ incarnation, knowsSecret }: ClaimedIdentity, nodeId: NodeI
   return { clusterId: CLUSTER_ID, nodeId, incarnation, run, versions: PROTOCOL_VERSIONS, prover };
 }
 
-/** Opens a mesh of the node for one attempt. */
+/** Opens a production transport with the target node's identity, for one attempt. */
 function meshOf({ target, onAccepted }: ImpostorAttempt, dial: DialPeer): Mesh {
   return openMeshOver({
     clusterId: CLUSTER_ID,
@@ -151,7 +160,7 @@ function meshOf({ target, onAccepted }: ImpostorAttempt, dial: DialPeer): Mesh {
         const known = incarnation === null ? {} : { incarnation };
         onAccepted(() => target.step({ kind: "peer_up", peer, ...known }));
       },
-      // The link to the peer itself is not concerned.
+      // The node's link to the real peer is not affected when the impostor's connection closes.
       onPeerDown: () => {},
     },
     dial,
@@ -160,10 +169,10 @@ function meshOf({ target, onAccepted }: ImpostorAttempt, dial: DialPeer): Mesh {
   });
 }
 
-/** Connection whose far end an impostor holds. */
+/** The node's end of a connection to an impostor. */
 class ImpostorSocket implements PeerSocket {
   readonly bufferedBytes = 0;
-  /** Takes frames from the node. */
+  /** Receives each frame that the node sends to the impostor. */
   onFrame: (bytes: Uint8Array) => void = () => {};
   #handlers: PeerSocketHandlers = IGNORE_EVENTS;
 

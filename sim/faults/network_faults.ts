@@ -1,10 +1,12 @@
-// Faults of the network.
+// The fault classes of the network: lost, duplicated, delayed, corrupt and replayed messages, slow
+// and broken links, and partitions of several shapes. A run enables those that its plan names. A
+// path is one direction of the link between two nodes.
 
 import type { NodeId } from "@raftkv/core/raft";
 import type { NetworkOptions, Path } from "../cluster/network.ts";
 import type { FaultClass, FaultPhase } from "./fault.ts";
 
-/** Returns a fault that changes the options of the whole network for the phase. */
+/** Returns a fault class that sets options of the whole network once, for the whole fault phase. */
 function networkOptionsFault(
   name: string,
   what: string,
@@ -20,7 +22,9 @@ function networkOptionsFault(
   };
 }
 
-/** Cuts paths again and again, each time for a while. */
+/**
+ * Returns a fault class that repeatedly cuts the paths that `pathsOf` picks, each time for a while.
+ */
 function partition(
   name: string,
   what: string,
@@ -46,7 +50,7 @@ function partition(
   };
 }
 
-/** Both directions between every node of the one group and every node of the other. */
+/** Returns the paths between every node of one group and every node of the other, both ways. */
 export function pathsBetween(left: readonly NodeId[], right: readonly NodeId[]): Path[] {
   return left.flatMap((a) => right.flatMap((b) => [{ from: a, to: b }, { from: b, to: a }]));
 }
@@ -57,7 +61,7 @@ function shuffled(phase: FaultPhase, ids: readonly NodeId[]): NodeId[] {
     .map(({ id }) => id);
 }
 
-/** Both directions between a node and all others. */
+/** Returns the paths between a node and all others, both ways. */
 export function isolated(id: NodeId, ids: readonly NodeId[]): Path[] {
   return pathsBetween([id], ids.filter((other) => other !== id));
 }
@@ -94,7 +98,7 @@ const PARTITIONS: readonly FaultClass[] = [
   }),
 ];
 
-/** Everything that goes wrong between nodes. */
+/** The fault classes of the network. */
 export const NETWORK_FAULTS: readonly FaultClass[] = [
   networkOptionsFault(
     "drop",

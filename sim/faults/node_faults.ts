@@ -1,9 +1,10 @@
-// Faults of a node: its process, its disk, its clocks.
+// The fault classes that strike the machine of a node: crashes, shutdowns, pauses, a slow CPU, a
+// slow or hanging disk, and clocks that drift or jump. A run enables those that its plan names.
 
 import type { NodeId } from "@raftkv/core/raft";
 import type { FaultClass, FaultPhase } from "./fault.ts";
 
-/** Ends a node now and starts it again after a while. */
+/** Crashes a node that is running or starting, and restarts it after `downMs`. */
 function crash(phase: FaultPhase, id: NodeId, downMs: number): void {
   const { isUp, isStarting } = phase.world.node(id);
   if (!isUp && !isStarting) return;
@@ -11,7 +12,7 @@ function crash(phase: FaultPhase, id: NodeId, downMs: number): void {
   phase.after(downMs, () => phase.world.start(id));
 }
 
-/** Everything that goes wrong inside a node. */
+/** The fault classes of a node's process, disk and clocks. */
 export const NODE_FAULTS: readonly FaultClass[] = [
   {
     name: "crash",
@@ -36,8 +37,8 @@ export const NODE_FAULTS: readonly FaultClass[] = [
         node.step({ kind: "stop" });
         const endMs = phase.between(10, 2_000);
         const downMs = phase.between(5, 5_000);
-        // Also when the faults are over by then: a node that was told to stop serves no clients any
-        // more.
+        // Use the queue directly, so that the restart happens even after the fault phase is over. A
+        // node that was told to stop would otherwise never serve clients again.
         const { queue } = phase.world;
         queue.after(endMs, () => {
           if (node.life !== life) return;

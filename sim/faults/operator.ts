@@ -1,11 +1,12 @@
-// The operator of a simulated cluster: requests changes of the membership, adds nodes and shuts
-// removed ones down.
+// Plays the operator of a simulated cluster, who requests membership changes, adds nodes and shuts
+// removed nodes down. Faults call these functions to change the membership, and to replace a node
+// whose disk they have ruined.
 
 import type { Configuration, MembershipChange, NodeId } from "@raftkv/core/raft";
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { FaultPhase, World } from "./fault.ts";
 
-/** Returns the newest leader and the members it knows, or null if there is no leader. */
+/** Returns the leader of the highest term and its configuration, or null if there is no leader. */
 export function inForce(world: World): InForce | null {
   const [leader] = world.leaders();
   if (leader === undefined) return null;
@@ -14,23 +15,27 @@ export function inForce(world: World): InForce | null {
   return { leader: leader.id, members: configuration, index: configurationIndex };
 }
 
-/** A leader, and the members as it knows them. */
+/** A leader, and the configuration that it uses. */
 export interface InForce {
   readonly leader: NodeId;
-  /** Members of the cluster. */
+  /** The leader's configuration. */
   readonly members: Configuration;
-  /** Index of their configuration. */
+  /** The log index of that configuration. */
   readonly index: number;
 }
 
-/** Most members at a time: more only slow a run down. */
+/**
+ * The cluster size at which the `membership` fault stops adding. More would only slow a run down.
+ */
 export const MEMBERS_MAX = 7;
 
-/** Most members and newcomers that ever were. */
+/** The limit on the nodes that one run creates, including those that were removed or lost. */
 export const NODES_MAX = 12;
 
 /**
- * Requests a change of exactly the given members, and remembers the voters that may leave by it.
+ * Asks the leader for a membership change, on condition that its configuration is still the one at
+ * `index`. The members that the change removes or replaces stay in `state.leaving` until the
+ * request ends.
  */
 export function request(
   { world, state, marks }: FaultPhase,
@@ -51,17 +56,22 @@ export function request(
   });
 }
 
-/** Shuts removed nodes down, now and then: some go on to request votes for long. */
+/**
+ * Permanently shuts down nodes that were removed but still believe that they are members. Each call
+ * spares about half of them, so that some keep requesting votes for a long time.
+ */
 export function shutDownRemoved(phase: FaultPhase): void {
   const { world } = phase;
   const others = world.nodes.filter(({ id }) => world.hasStarted(id) && !world.lost.has(id));
   for (const { id, isUp, lastConfiguration, configurationIndex } of others) {
     const isIn = ({ members }: Configuration) => members.some((member) => member.id === id);
     if (!isUp || !isIn(lastConfiguration) || phase.random() < 0.5) continue;
-    // A leader's view is not enough, since it may not know of its successor or of a later change.
+    // Every peer must agree that the node is out. The leader's view is not enough, since the leader
+    // may not know of its successor or of a later change.
     const peers = others.filter((other) => other.id !== id);
     if (peers.some((peer) => isIn(peer.lastConfiguration))) continue;
-    // A newcomer's view does not count either, since its log may be empty.
+    // One peer must also know a later configuration to be committed. A new node may omit the member
+    // merely because its own log is still empty.
     const knows = (peer: SimulatedNode<unknown>) =>
       peer.isConfigurationCommitted && peer.configurationIndex! > configurationIndex!;
     if (!peers.some(knows)) continue;
@@ -70,7 +80,7 @@ export function shutDownRemoved(phase: FaultPhase): void {
   }
 }
 
-/** Adds a node, and asks the leader to make it a member. */
+/** Starts a new node, and asks the leader every two seconds to add it until it is a member. */
 export function join(
   phase: FaultPhase,
   role: { readonly votes: boolean; readonly replaces: NodeId | null },

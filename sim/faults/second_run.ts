@@ -1,5 +1,15 @@
-// Two processes that are one member, because a copy of its directory was started beside it. Both
-// link up to the same peer; which of them ends, the production meshes of all three decide.
+// I36: If two processes run as the same member, the one that started later exits. The `run_twice`
+// fault calls this check. It plays an operator who starts a copy of a member's data directory.
+//
+// The check opens three production transports (`Mesh`) on virtual sockets: the member, its copy,
+// and a peer to which both connect. They only borrow the identities of simulated nodes, so the
+// cluster itself is not affected.
+//
+// A violation:
+// 1. A member is connected to a peer.
+// 2. A copy of the member starts, and connects to the same peer.
+// 3. After `LIMIT_MS`, the copy still runs, the original has exited, or the peer has no link to the
+//    member.
 
 import { invariant } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";
@@ -16,16 +26,15 @@ interface NodeIdentity {
   readonly incarnation: string;
 }
 
-/** Within this time the later process ends: after a few attempts to link up. */
+/** The time within which the copy must exit. It allows for a few attempts to connect. */
 const LIMIT_MS = 10_000;
 
 /** Longest time that a frame takes. */
 const FRAME_MS_MAX = 50;
 
 /**
- * Starts a member, and a copy of it some time later.
- *
- * @param member Has the smaller id of the two, so that it dials.
+ * Connects a member to a peer, starts a copy of the member later, and checks that the copy exits.
+ * The member's id must be smaller than the peer's, so that the member dials.
  */
 export function runTwice(
   phase: FaultPhase,
@@ -61,10 +70,10 @@ export function runTwice(
   queue.owesTurn = true;
 }
 
-/** A process, as far as its links go. */
+/** A process, of which only the transport is simulated. */
 interface LinkedProcess {
   readonly mesh: Mesh;
-  /** Whether it has ended because another one was there before it. */
+  /** Whether the process has exited because it learned of an older process of the same member. */
   readonly hasEnded: boolean;
 }
 
@@ -73,7 +82,7 @@ function openProcess(
   { host, link, random }: {
     readonly link: Link;
     readonly random: () => number;
-    /** Mesh that it dials; not given, it only listens. */
+    /** The transport that this process dials. Without it, the process only listens. */
     readonly host?: Mesh;
   },
 ): LinkedProcess {

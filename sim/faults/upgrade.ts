@@ -1,10 +1,15 @@
-// A cluster that begins at an older version of the state, and is upgraded node by node.
+// The fault class `upgrade`, a rolling upgrade. It first restarts every node as an old one, and
+// then restarts each node at a random time with the current state version. The state version says
+// which commands and formats a node agrees to. Nodes report it to each other.
 
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { NodeReport } from "../node_options.ts";
 import type { FaultClass, FaultPhase } from "./fault.ts";
 
-/** An old node sends no reports, as earlier releases, or its operator has postponed the version. */
+/**
+ * Upgrades the nodes one by one. An old node either sends no reports, as an earlier release does,
+ * or reports a lower version, as if its operator had postponed the new one.
+ */
 export const UPGRADE: FaultClass = {
   name: "upgrade",
   what: "nodes begin at the old version of the state, and restart with the new one",

@@ -1,4 +1,5 @@
-// Sockets in virtual time, over which production meshes link up.
+// In-memory sockets that deliver frames in virtual time. `second_run.ts` uses them to connect
+// production transports (`Mesh`) to each other without a real network.
 
 import {
   IGNORE_EVENTS,
@@ -8,13 +9,16 @@ import {
 } from "@raftkv/transport/links";
 import type { EventQueue } from "../clock/event_queue.ts";
 
-/** Time of a connection. */
+/** The timing of a connection: the event queue, and a function that draws each frame's delay. */
 export interface Link {
   readonly queue: EventQueue;
   readonly frameMs: () => number;
 }
 
-/** Opens a socket to the mesh that listens when the request arrives. It closes if none does. */
+/**
+ * Opens a socket to the mesh that `listener` returns when the connection request arrives. The
+ * socket closes if there is no such mesh.
+ */
 export function dialMesh(link: Link, listener: () => Mesh | undefined): PeerSocket {
   const [near, far] = LinkEnd.pair(link);
   near.later(() => {
@@ -74,7 +78,7 @@ class LinkEnd implements PeerSocket {
     this.close();
   }
 
-  /** Does something after all that was sent has arrived. */
+  /** Runs `work` after the delay of one frame, but not before the frames already sent arrive. */
   later(work: () => void): void {
     const { frameMs, queue } = this.#link;
     this.#arrivesMs = Math.max(this.#arrivesMs, queue.nowMs + frameMs());
@@ -88,7 +92,10 @@ class LinkEnd implements PeerSocket {
   }
 }
 
-/** Does something in `delayMs`, unless what this returns is called before. */
+/**
+ * Runs `work` in `delayMs`, and asks the run to yield to the event loop afterwards. Returns a
+ * function that cancels the work.
+ */
 export function later(queue: EventQueue, delayMs: number, work: () => void): () => void {
   let isWanted = true;
   queue.after(delayMs, () => {

@@ -1,4 +1,5 @@
-// System clocks that are hours wrong, and are corrected later.
+// The fault class `wrong_clock`. It sets system clocks up to 12 hours ahead or behind, and corrects
+// them 1 to 20 seconds later. Monotonic clocks, and therefore timeouts, are not affected.
 
 import type { FaultClass } from "./fault.ts";
 
