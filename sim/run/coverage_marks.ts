@@ -1,5 +1,6 @@
-// Records the situations of the protocol that a cluster reaches. A batch of runs must reach all of
-// them to be worth anything.
+// Counts the noteworthy situations of the protocol that a run reaches, such as two leaders at a
+// time. The name of such a situation is a coverage mark. `runSeed` adds this observer to each run.
+// A batch of seeds must reach every mark, or else its checks have left a part of the code untested.
 
 import {
   type Configuration,
@@ -20,7 +21,10 @@ import type { DiskEvent, SimulationObserver } from "../observe/observer.ts";
 import type { World } from "../faults/fault.ts";
 import type { Marks } from "../observe/marks.ts";
 
-/** Marks that a batch of runs must reach, whatever its workload. */
+/**
+ * The marks that a batch of runs must reach with any workload. `CoverageMarks` counts most of them,
+ * and the faults and the run count the rest.
+ */
 export const WORLD_MARKS = [
   "two leaders at a time",
   "an older term's entry was committed with one of the leader's own",
@@ -65,32 +69,36 @@ export const WORLD_MARKS = [
 /** The name of a mark of the cluster. */
 export type WorldMark = typeof WORLD_MARKS[number];
 
+/** The role and configuration of a node after its previous step. */
 interface Before {
   readonly isLeader: boolean;
   readonly configuration: Configuration;
 }
 
-/** Observer that only counts. */
+/** An observer that counts coverage marks. It checks nothing. */
 export class CoverageMarks implements Partial<SimulationObserver> {
   readonly #world: World;
   readonly #marks: Marks;
   readonly #before = new Map<NodeId, Before>();
   readonly #applied = new Map<NodeId, LogIndex>();
-  /** Last vote request to each node, if there is but one reason to refuse it. */
+  /**
+   * For each node, the sender of the last vote or pre-vote request, and the mark to count if the
+   * node refuses. A request is recorded only if the reason for a refusal would be clear.
+   */
   readonly #voteRequests = new Map<
     NodeId,
     { readonly from: NodeId; readonly refused: WorldMark }
   >();
-  /** Snapshots of each node. */
+  /** The indexes of the snapshots that each node has saved. */
   readonly #snapshots = new Map<NodeId, Set<LogIndex>>();
 
-  /** Begins to watch a world. */
+  /** Creates an observer of `world`, which counts in `marks`. */
   constructor(world: World, marks: Marks) {
     this.#world = world;
     this.#marks = marks;
   }
 
-  /** A node has taken a step. */
+  /** Counts elections, removed leaders and promoted learners. */
   onStepped({ id }: ObservableNode): void {
     const { isLeader, configuration } = this.#world.node(id);
     const before = this.#before.get(id);
@@ -115,12 +123,12 @@ export class CoverageMarks implements Partial<SimulationObserver> {
     }
   }
 
-  /** A node's state machine applies an entry. */
+  /** Remembers the last index that a node has applied. */
   onApplied(id: NodeId, { index }: Entry): void {
     this.#applied.set(id, index);
   }
 
-  /** A node sends a message. */
+  /** Counts the marks that a sent message shows, such as a refused vote. */
   onSent({ id }: ObservableNode, { to, message }: Envelope): void {
     switch (message.type) {
       case "vote_response":
@@ -147,7 +155,7 @@ export class CoverageMarks implements Partial<SimulationObserver> {
     }
   }
 
-  /** A node receives a message. */
+  /** Remembers the reason that a node would have to refuse a vote or pre-vote request. */
   onReceived(node: ObservableNode, from: NodeId, message: Message): void {
     if (message.type !== "vote_request" && message.type !== "pre_vote_request") return;
     this.#voteRequests.delete(node.id);
@@ -159,7 +167,7 @@ export class CoverageMarks implements Partial<SimulationObserver> {
     if (message.type === "vote_request" && isOlder) {
       this.#voteRequests.set(node.id, { from, refused: "a vote was refused to an older log" });
     }
-    // A log that the disk does not hold yet could be another reason.
+    // If memory and disk differ, the node might refuse because of entries that are not yet durable.
     const isSaved = status.lastIndex === node.disk.lastIndex;
     if (message.type === "pre_vote_request" && !isOlder && isSaved) {
       const refused = "a pre-vote was refused because a leader was heard";
@@ -167,7 +175,7 @@ export class CoverageMarks implements Partial<SimulationObserver> {
     }
   }
 
-  /** A batch goes to a node's disk. */
+  /** Counts repairs and truncations of the log when a batch becomes durable. */
   onPersisting(node: ObservableNode, { entries, repairs }: PersistBatch): void {
     if (repairs.length > 0) this.#hit("lost entries came back from peers");
     const first = entries[0]?.index;
@@ -182,13 +190,13 @@ export class CoverageMarks implements Partial<SimulationObserver> {
     }
   }
 
-  /** A node has saved its state. */
+  /** Remembers the index of a snapshot that a node has saved. */
   onSnapshot({ id }: ObservableNode, { last }: SnapshotMeta): void {
     const saved = this.#snapshots.get(id) ?? new Set<LogIndex>();
     this.#snapshots.set(id, saved.add(last.index));
   }
 
-  /** A leader's snapshot took the place of a node's log. */
+  /** Counts the marks of a snapshot that a node has received and installed. */
   onInstalled(node: ObservableNode, { last, configuration }: SnapshotMeta): void {
     if (isJoint(configuration)) this.#hit("a snapshot with a joint configuration was installed");
     const had = this.#applied.get(node.id) ?? 0;
@@ -199,25 +207,25 @@ export class CoverageMarks implements Partial<SimulationObserver> {
     if (isSeveralBehind) this.#hit("a snapshot was installed several snapshots behind");
   }
 
-  /** A node has ended. */
+  /** Forgets the volatile state of a node that has crashed. */
   onCrashed(id: NodeId): void {
     this.#before.delete(id);
     this.#applied.delete(id);
     this.#voteRequests.delete(id);
   }
 
-  /** Something happened to a node's files. */
+  /** Counts recoveries from torn writes and full disks. */
   onDiskEvent(_id: NodeId, event: DiskEvent): void {
     if (event === "torn_tail_cut") this.#hit("a torn tail was cut");
     else this.#hit("a disk was full and had room again");
   }
 
-  /** A link dropped a frame. */
+  /** Counts a corrupt frame that a link has dropped. */
   onFrameDropped(): void {
     this.#hit("a corrupted frame was dropped");
   }
 
-  /** The run is over. */
+  /** Counts the marks that are read from the cluster's totals. Call it at the end of the run. */
   onEnd(): void {
     const { observer, halted } = this.#world;
     if (observer.sightings.inherited > 0) {

@@ -1,6 +1,7 @@
-// Draws the core of a run: the nodes that are healed after the faults. It is random, but holds an
-// undamaged majority of every configuration that may be in force. The other nodes stay dead or cut
-// off.
+// Ends the fault phase of a run, for `run.ts`. `heal` stops the faults. `drawCore` then picks the
+// "core": a random set of nodes that stay connected and must make progress on their own. The core
+// includes an undamaged majority of every configuration that may be in use. The run crashes or cuts
+// off all other nodes, which tests that a majority is enough.
 
 import type { Random } from "@raftkv/core";
 import type { Configuration, NodeId } from "@raftkv/core/raft";
@@ -31,8 +32,8 @@ export function drawCore(world: World, random: Random): ReadonlySet<NodeId> {
 }
 
 /**
- * The newest configuration that is known to be committed, and every later one that a running node
- * has in its log: one of the core may win an election with it.
+ * Returns the newest configuration that is known to be committed, and every later one that a
+ * running node uses. A node of the core could win an election with any of them.
  */
 function newestConfigurations(world: World): readonly Configuration[] {
   const known = world.nodes.flatMap((node) => {
@@ -52,7 +53,10 @@ function newestConfigurations(world: World): readonly Configuration[] {
   return known.filter(({ index }) => index >= committed).map(({ configuration }) => configuration);
 }
 
-/** Ends all faults, and starts every node that still has a disk. System clocks are corrected. */
+/**
+ * Ends the faults of the network, processes, disks and system clocks, and restarts every node that
+ * still has a disk. Damaged data and the rates of monotonic clocks stay as they are.
+ */
 export function heal(world: World): void {
   world.trace.note("* all faults end");
   world.network.heal();

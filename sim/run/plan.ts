@@ -1,5 +1,6 @@
-// The plan of a run, drawn from its seed before the first event: the cluster, its clocks and
-// windows, the faults and their duration.
+// Turns a seed into the plan of a run: the size and settings of the cluster, the fault classes, and
+// the duration of the faults. `runSeed` draws the plan before the first event. Shrinking passes
+// `PlanLimits` to rerun a failing seed with fewer faults or for a shorter time.
 
 import { pcg32 } from "@raftkv/core";
 import {
@@ -21,17 +22,17 @@ import { WRONG_CLOCK } from "../faults/wrong_clock.ts";
 export interface Plan {
   /** The seed. */
   readonly seed: number;
-  /** Number of voters at first. */
+  /** The initial number of voters. */
   readonly size: number;
   /** Heartbeats and timeouts. */
   readonly timing: RaftTiming;
-  /** Bounds of unacknowledged messages. */
+  /** The limits of flow control, such as the number of unacknowledged messages. */
   readonly windows: FlowControlOptions;
-  /** Applied bytes of log after which a snapshot is due. */
+  /** The bytes of log that a node applies before a snapshot is due. */
   readonly snapshotLogBytesMin: number;
   /** Size of a snapshot's chunks. */
   readonly snapshotChunkBytes: number;
-  /** Size of a log segment, if the run uses the production store over files. */
+  /** The size of a log segment in bytes; undefined if the run uses the storage model, not files. */
   readonly segmentBytesMax: number | undefined;
   /** The classes of faults that happen, by name. */
   readonly faults: readonly string[];
@@ -39,9 +40,9 @@ export interface Plan {
   readonly stormMs: number;
   /** Mean time between two client requests, in milliseconds. */
   readonly actMsMean: number;
-  /** Whether clients draw sizes up to the limits. */
+  /** Whether clients send large requests, up to the size limits of the store. */
   readonly isHeavy: boolean;
-  /** The memory of the nodes: without a quota, with one that is never reached, or with a small one. */
+  /** The nodes' memory quota: none, one that clients never reach, or one that they fill. */
   readonly quota: "none" | "ample" | "tight";
 }
 
@@ -54,24 +55,25 @@ export interface PlanLimits {
 }
 
 /**
- * The shares of runs on the production store, which costs half as much again. The share is high for
- * runs with faults of files, which only that store can have.
+ * The shares of runs that use the production store, which makes a run about 50 % slower. `failing`
+ * applies to plans with disk faults, since most of those need that store. `sound` applies to the
+ * other plans.
  */
 const FILES_SHARES = { failing: 0.5, sound: 0.05 };
 
-/** One seed in so many is heavy. Such a run costs as much as several others. */
+/** One in this many seeds sends large requests. Such a run takes as long as several others. */
 const HEAVY_SEEDS = 12;
 
-/** In how many of the runs on files syncs fail. */
+/** The share of the runs on the production store in which syncs fail. */
 const FAILED_SYNC_SHARE = 0.3;
 
-/** In how many runs each fault of copied or lost directories happens. */
+/** The share of runs with `set_back`, and independently the share with `run_twice`. */
 const COPIED_DIRECTORY_SHARE = 0.1;
 
-/** In how many runs system clocks are wrong, and in how many the nodes are upgraded. */
+/** The share of runs with `wrong_clock`, and independently the share with `upgrade`. */
 const CLOCK_AND_UPGRADE_SHARE = 0.3;
 
-/** The smallest quota of a node. */
+/** The smallest memory quota of a node. `quotaOf` multiplies it by 1, 2 or 3. */
 const QUOTA_BYTES = { ample: 1 << 30, tight: 32_000 };
 
 /**
@@ -85,7 +87,7 @@ const NARROW_WINDOWS: FlowControlOptions = {
   uncommittedBytesMax: 2_000,
 };
 
-/** Timeouts near the delays of the network: elections all the time. */
+/** Timeouts that are close to the delays of the network, so that elections are frequent. */
 const SHORT_TIMEOUTS: RaftTiming = {
   heartbeatMs: 20,
   electionTimeoutMsMin: 100,
@@ -93,14 +95,14 @@ const SHORT_TIMEOUTS: RaftTiming = {
 };
 
 /**
- * Returns the timing with lease reads. Clocks that do not drift need no margin. Clocks with rates
- * between 0.9 and 1.1 drift apart by less than a quarter.
+ * Returns the timing with lease reads enabled. Clocks that do not drift get the minimal margin of 1
+ * ms. Clocks with rates between 0.9 and 1.1 drift apart by less than a quarter of a timeout.
  */
 function withLeases(timing: RaftTiming, clocksRunApart: boolean): RaftTiming {
   return { ...timing, leaseDriftMs: clocksRunApart ? timing.electionTimeoutMsMin / 4 : 1 };
 }
 
-/** The timing of a wide-area network, with which less happens in the same time. */
+/** The timing of a wide-area network. It causes fewer events per virtual second. */
 const PATIENT_TIMING: RaftTiming = {
   heartbeatMs: 300,
   electionTimeoutMsMin: 1_500,
@@ -123,7 +125,7 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
   const either = <T>(...choices: T[]) => choices[Math.floor(random() * choices.length)] as T;
   const size = either(1, 2, 3, 3, 3, 3, 4, 5, 5, 5, 6, 7);
   const pace = either(...PACES);
-  // Some runs are calm except for one or two faults, some have nearly all.
+  // The probability of each fault class. Some runs get only one or two classes, others nearly all.
   const share = either(0.05, 0.1, 0.2, 0.2, 0.35, 0.35, 0.5, 0.8);
   const drawn = FAULT_CLASSES.filter((each) => !DRAWN_APART.has(each) && random() < share)
     .map(({ name }) => name);
@@ -138,7 +140,7 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
     snapshotLogBytesMin: either(600, 4_000, 30_000, 1 << 20),
     snapshotChunkBytes: either(100, 1_000, 1 << 20),
     segmentBytesMax: random() < filesShare ? either(1_000, 4_000, 32_000) : undefined,
-    // With short heartbeats as much happens in less time.
+    // Short timeouts cause as many events in a quarter of the time.
     stormMs: pace === SHORT_TIMEOUTS ? Math.round(calm / 4) : calm,
     actMsMean: logUniform(random, { least: 110, most: 2_750 }),
   };
@@ -163,7 +165,10 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
   };
 }
 
-/** Returns a short and busy time of faults, and snapshots and files that suit megabytes of state. */
+/**
+ * Returns the settings that differ in a run with large requests: a short fault phase, frequent
+ * requests, and snapshots and segments that suit megabytes of state.
+ */
 function heavyPartsOf(plan: Omit<Plan, "faults" | "isHeavy" | "quota">) {
   return {
     stormMs: Math.min(plan.stormMs, 20_000),
@@ -174,7 +179,10 @@ function heavyPartsOf(plan: Omit<Plan, "faults" | "isHeavy" | "quota">) {
   };
 }
 
-/** Returns the quota of a node by its place among all. Neighbours have different ones. */
+/**
+ * Returns the memory quota of the node that was added at position `place`, counted from 0.
+ * Consecutive nodes get different quotas.
+ */
 export function quotaOf({ quota, seed }: Plan, place: number): { readonly quotaBytes?: number } {
   return quota === "none" ? {} : { quotaBytes: QUOTA_BYTES[quota] * (1 + (seed + place) % 3) };
 }

@@ -1,14 +1,13 @@
-// One run: A seed draws a cluster and its clients, and faults happen for a while. The run then
-// heals a connected majority, called the core, and checks it.
+// Runs one seed, for `deno task sim` and for tests. The seed chooses a cluster, its clients and its
+// faults, and the faults happen for a while. The run then heals a connected majority of the nodes,
+// called the core, and crashes or cuts off the rest. It checks these rules:
 //
-// I38: The core elects one leader, leaves any joint configuration, and serves a new write and read
-// at each member.
-//
-// I39: Every request ends.
-//
-// I45: The members of the core reach states that are equal to the byte.
-//
-// No node halts without a cause. At the end, the workload checks the history of its clients.
+// - I38: The core elects one leader, leaves any joint configuration, and serves a new write and
+//   read at each member.
+// - I39: Every request ends.
+// - I45: The members of the core reach states that are equal to the byte.
+// - A node halts only if a fault explains it.
+// - The history of the clients passes the workload's own checks.
 //
 // A violation:
 // 1. The leader crashes during a joint configuration, and stays outside the core.
@@ -17,9 +16,9 @@
 //
 // Exceptions:
 // - A member that a pending change removes meanwhile need not serve.
-// - With `full_disk`, the members get more time to serve. A leader whose snapshot did not fit
-//   learns of free space only at its next attempt.
-// - A node may halt for a disk that a fault has made fail, damaged or set back.
+// - With the `full_disk` fault, the members get more time to serve. A leader whose snapshot did not
+//   fit learns of free space only at its next attempt.
+// - A node may halt if a fault has made its disk fail, damaged it, or rolled it back.
 
 import { bytesEqual, concatBytes } from "@raftkv/core/bytes";
 import { invariant, InvariantViolation, pcg32, type Random } from "@raftkv/core";
@@ -41,7 +40,7 @@ import type { Violation, Workload, WorkloadKind } from "./workload.ts";
 /** Share of runs in which all nodes restart once the faults are over. */
 const RESTART_SHARE = 0.3;
 
-/** Number of client requests in the core once it serves, and the time between them. */
+/** The number of client actions after the core has recovered, and the time between them. */
 const LAST_REQUESTS = 40;
 const LAST_PAUSE_MS = 20;
 
@@ -49,9 +48,9 @@ const LAST_PAUSE_MS = 20;
 export interface RunOptions<Result> extends PlanLimits {
   /** The state machine and its clients. */
   readonly workload: WorkloadKind<Result>;
-  /** Takes every event as a line. */
+  /** Receives every event of the trace as a line of text. */
   readonly onLine?: (line: string) => void;
-  /** Takes the cluster before its first event, to observe it. */
+  /** Receives the cluster before its first event, so that the caller can add observers. */
   readonly onCluster?: (cluster: Cluster<Result>) => void;
 }
 
@@ -65,17 +64,17 @@ export interface SeedReport {
   readonly virtualMs: number;
   /** Number of events in the trace, and their hash: equal in every run of the seed. */
   readonly digest: string;
-  /** Marks that the run reached, and how often. */
+  /** The coverage marks (noteworthy situations) that the run reached, and how often. */
   readonly marks: ReadonlyMap<string, number>;
   /** Number of client requests that were answered. */
   readonly answered: number;
-  /** The first promise that was broken, or null. */
+  /** The first violation of an invariant, or null if the run passed. */
   readonly violation: Violation | null;
-  /** The last events before the end, if a promise was broken. */
+  /** The last events of the trace if the run failed; otherwise empty. */
   readonly lastEvents: readonly string[];
 }
 
-/** Runs one seed. It does not throw for a broken promise, but reports it. */
+/** Runs one seed. A violation of an invariant is returned in the report, not thrown. */
 export async function runSeed<Result>(
   seed: number,
   options: RunOptions<Result>,
@@ -118,7 +117,8 @@ class Run<Result> {
   constructor(plan: Plan, { workload, onLine }: RunOptions<Result>) {
     this.#plan = plan;
     this.#kind = workload;
-    // Each part of a run has its own generator, so that leaving one out changes the others least.
+    // Each part of a run has its own random generator. Disabling one part, as shrinking does, then
+    // changes the others as little as possible.
     this.#random = pcg32(16 * plan.seed + 2);
     this.#snapshots = new SnapshotChecker(workload);
     const createMachine = () => this.#snapshots.createMachine();
@@ -144,7 +144,7 @@ class Run<Result> {
     return this.#workload.answeredCount;
   }
 
-  /** Goes through the phases; returns the first promise that was broken. */
+  /** Injects the faults, heals the core and checks it. Returns the first violation, or null. */
   async carryOut(): Promise<Violation | null> {
     try {
       await this.#injectFaults();
@@ -153,7 +153,7 @@ class Run<Result> {
       const violation = this.#check(core);
       return this.#snapshots.violation ?? violation;
     } catch (error) {
-      // A bad snapshot, or a node that ended, is the cause of anything else that failed.
+      // Prefer a bad snapshot or an unexplained halt, since either would cause the later failures.
       return this.#snapshots.violation ?? this.#endWithoutCause() ?? violationFrom(error);
     }
   }
@@ -179,13 +179,13 @@ class Run<Result> {
     });
   }
 
-  /** Ends the faults, and leaves a connected core; the others are dead or cut off. */
+  /** Ends the faults and returns the core. The other nodes are crashed or cut off from the core. */
   async #heal(): Promise<ReadonlySet<NodeId>> {
     const { world } = this;
     heal(world);
     if (this.#random() < RESTART_SHARE) this.#restartAll();
     await this.#endChanges();
-    // The core is drawn by what the nodes hold, so they must have read their disks.
+    // The choice of the core depends on each node's log, so the nodes must have read their disks.
     await this.#runUntil("every disk is read again", 60_000, () => {
       return world.nodes.every(({ id, isUp }) =>
         isUp || world.lost.has(id) || !world.hasStarted(id)
@@ -201,7 +201,7 @@ class Run<Result> {
     return core;
   }
 
-  /** Restarts all nodes, so that nothing rests on memory alone. */
+  /** Restarts all running nodes, so that the cluster must recover from its disks alone. */
   #restartAll(): void {
     const { world } = this;
     world.trace.note("* all nodes start anew");
@@ -212,9 +212,9 @@ class Run<Result> {
   }
 
   /**
-   * Waits until no change of the membership is open and no leader considers a learner caught up.
-   * Nodes are cut off from each other meanwhile: a later change could leave the core without a
-   * majority.
+   * Waits until no membership request is open and no leader is about to promote a learner. The
+   * nodes are cut off from each other meanwhile, so that requests time out and leaders step down. A
+   * change after the core is chosen could leave the core without a majority.
    */
   async #endChanges(): Promise<void> {
     const { world } = this;
@@ -243,7 +243,7 @@ class Run<Result> {
       });
     });
     for (const id of this.#coreMembers(core)) await this.#serves(id, core);
-    // Damage to the state shows when it is used.
+    // Send more requests, because a corrupt state shows only when clients use it.
     for (let count = 0; count < LAST_REQUESTS; count++) {
       this.#workload.act();
       await this.#runFor(LAST_PAUSE_MS);
@@ -255,7 +255,7 @@ class Run<Result> {
     await this.#runUntil("I45 the members of the core come to the same state", 60_000, () => {
       const statuses = this.#coreMembers(core).map((id) => world.node(id).status()!);
       const [first] = statuses;
-      // There are none while the cluster has no leader, after the last one left.
+      // The list is empty while there is no leader, as after a leader has removed itself.
       return first !== undefined && statuses.every(({ appliedIndex, lastIndex }) => {
         return appliedIndex === first.lastIndex && lastIndex === appliedIndex;
       });
@@ -293,6 +293,7 @@ class Run<Result> {
     isOver = true;
   }
 
+  /** Returns the nodes of the core that its leader lists as members; none if there is no leader. */
   #coreMembers(core: ReadonlySet<NodeId>): NodeId[] {
     const [leader] = this.world.leaders().filter(({ id }) => core.has(id));
     const members = leader === undefined ? [] : this.world.node(leader.id).configuration!.members;
@@ -350,7 +351,7 @@ class Run<Result> {
     }
   }
 
-  /** Lets everything asynchronous run until it waits for virtual time again. */
+  /** Yields to the event loop, so that asynchronous code runs until it waits for virtual time. */
   async #turn(): Promise<void> {
     this.world.queue.owesTurn = false;
     await yieldToEventLoop();
@@ -362,7 +363,7 @@ function stateOf(world: World, id: NodeId): Uint8Array {
   return concatBytes([...world.node(id).capture()?.slices ?? []]);
 }
 
-/** Returns the rule that a node breaks by halting with this error without a cause. */
+/** Returns the rule that a node has broken if it halts with this error and no fault explains it. */
 function ruleOf(error: unknown): string {
   if (error instanceof LogSetBackError) return "the commit index stays inside the log";
   return error instanceof StateDivergedError

@@ -1,5 +1,6 @@
-// Shrinks a failing run to a shorter time of faults and fewer classes of faults, as long as it
-// breaks the same invariant. What remains points to the cause.
+// Shrinks a failing run, so that its cause is easier to find. It reruns the seed with a shorter
+// fault phase and with fewer fault classes, and keeps each reduction that still violates the same
+// invariant. The command line of the simulator uses it, for this simulator and for `sim/nodes`.
 
 import type { PlanLimits } from "./plan.ts";
 import { planOf } from "./plan.ts";
@@ -7,19 +8,19 @@ import { type RunOptions, runSeed, type SeedReport } from "./run.ts";
 
 /** A run that still fails. */
 export interface Shrunk {
-  /** Parts that were left out and cut short. */
+  /** The fault classes that were disabled, and the limit on the fault phase. */
   readonly limits: PlanLimits;
   /** Result of the smaller run. */
   readonly report: SeedReport;
 }
 
-/** Precision of the shortest time with faults, in milliseconds. */
+/** The search for the shortest fault phase stops at this precision, in milliseconds. */
 const STORM_STEP_MS = 100;
 
 /**
- * Shrinks a failing run.
+ * Shrinks a failing run, and returns the smallest run found that still fails.
  *
- * @param report Report of the whole run; it must have broken a promise.
+ * @param report The report of the original run, which must contain a violation.
  * @param onAttempt Receives each smaller run that still fails.
  */
 export function shrinkRun<Result>(
@@ -36,7 +37,7 @@ export function shrinkRun<Result>(
 
 /** A simulator whose plans can be limited. */
 export interface Shrinkable {
-  /** Returns the classes of faults in a run, and their time. */
+  /** Returns the fault classes of a run, and the duration of its fault phase. */
   planOf(
     seed: number,
     limits: PlanLimits,
@@ -71,7 +72,7 @@ export async function shrink(
   }
 }
 
-/** Shortens the time with faults by halves. */
+/** Bisects the duration of the fault phase, to find a short one that still fails. */
 async function shorten(
   stormMs: number,
   stillFails: (stormMs: number) => Promise<boolean>,
@@ -92,7 +93,9 @@ function limitsOf({ without, stormMsMax }: PlanLimits): PlanLimits {
   };
 }
 
-/** Whether both runs break the same promise: by its name without numbers. */
+/**
+ * Whether both runs violate the same invariant. Numbers in its text, such as node ids, are ignored.
+ */
 function isSame(smaller: SeedReport, whole: SeedReport): boolean {
   const nameOf = ({ violation }: SeedReport) => violation?.invariant.replaceAll(/\d+/g, "");
   return smaller.violation !== null && nameOf(smaller) === nameOf(whole);

@@ -1,6 +1,6 @@
-// I13: Every snapshot that a node writes loads, and gives the state that it was taken of. The
-// checker loads each one, because a run itself loads only the few that a restart or a follower
-// needs.
+// I13: Every snapshot that a node writes can be loaded, and restores the state of which it was
+// taken. `runSeed` creates its state machines through this checker, which loads each snapshot into
+// a new state machine. The nodes themselves load only the few that a restart or a follower needs.
 //
 // A violation:
 // 1. A state machine accepts a value of the largest allowed size.
@@ -22,12 +22,12 @@ export class SnapshotChecker<Result> {
   /** The last snapshot that was loaded. Nodes often write the same one. */
   #last: { readonly bytes: Uint8Array; readonly summary: string } | null = null;
 
-  /** Checks the machines of this kind. */
+  /** Creates a checker for the state machines of this workload. */
   constructor(kind: WorkloadKind<Result>) {
     this.#kind = kind;
   }
 
-  /** Makes a state machine whose snapshots are checked once a node has read them. */
+  /** Creates a state machine that checks each of its snapshots once the node has read the bytes. */
   createMachine(): StateMachine<Result> {
     const machine = this.#kind.createMachine();
     const snapshot = machine.snapshot.bind(machine);
@@ -44,7 +44,7 @@ export class SnapshotChecker<Result> {
         yield next.value;
       }
     } finally {
-      // A node that finds a fault by itself stops before the last slice.
+      // A node that detects a problem itself stops reading early, so add the remaining slices.
       this.#onTaken(concatBytes([...taken, ...rest]), summary);
     }
   }

@@ -1,18 +1,19 @@
-// The clients of a run and the check of their history: the part of a simulation that knows the
-// state machine. A user's own machine comes with a workload of its own.
+// The interface between a run and its workload. A workload supplies the state machine, the clients
+// that send it requests, and the check of their history. The rest of the simulator works with any
+// state machine. To simulate your own, implement `WorkloadKind` and pass it to `runSeed`.
 
 import type { Random } from "@raftkv/core";
 import type { StateMachine } from "@raftkv/core/replica";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { Marks } from "../observe/marks.ts";
 
-/** A broken promise. */
+/** A violation of an invariant. */
 export interface Violation {
   /** The rule in positive form, with its number if it has one: "I23 strict serializability". */
   readonly invariant: string;
   /** Evidence, for a person to follow. */
   readonly evidence: string;
-  /** A page to look at that shows it, if there is one. */
+  /** A page that visualizes the violation, if there is one. */
   readonly page?: string;
 }
 
@@ -20,13 +21,13 @@ export interface Violation {
 export interface WorkloadOptions<Result> {
   /** The cluster that its clients use. */
   readonly world: Cluster<Result>;
-  /** A source of chance that nothing else draws from. */
+  /** A random generator for the workload alone. */
   readonly random: Random;
-  /** Records the marks that were reached. */
+  /** Counts the coverage marks, the noteworthy situations that the run has reached. */
   readonly marks: Marks;
-  /** Whether the clients should draw sizes up to the limits. Default: false. */
+  /** Whether the clients should send large requests, up to the size limits. Default: false. */
   readonly isHeavy?: boolean;
-  /** Whether the quota is so small that the clients fill it. Default: false. */
+  /** Whether the nodes' memory quota is so small that the clients fill it. Default: false. */
   readonly isTight?: boolean;
 }
 
@@ -35,22 +36,24 @@ export interface Workload {
   /** Starts the clients. It is called once, before the first fault. */
   begin(): void;
   /**
-   * Lets a client act. It is called at random times during the faults, and for a while after the
-   * core is healed.
+   * Lets a client act. The run calls it at random times during the faults, and for a while after a
+   * majority of the nodes has recovered.
    */
   act(): void;
   /**
    * Stops new requests and retries. It is called once the faults are over and a majority serves.
    */
   settle(): void;
-  /** Number of requests without an end: none may be left once all deadlines have passed. */
+  /** The number of requests that have not ended. It must be 0 once all deadlines have passed. */
   readonly openCount: number;
-  /** Number of answered requests: a run with hardly any says little. */
+  /** The number of answered requests. A run that answers hardly any has tested little. */
   readonly answeredCount: number;
   /**
-   * Returns the broken promises, once every request has ended and the members agree.
+   * Checks the history of the clients, and returns the violations. The run calls it once every
+   * request has ended and the members have reached the same state.
    *
-   * @param final The state machine of a member that has applied everything, as the world made it.
+   * @param final The state machine of a member that has applied its whole log. It is an object that
+   *   {@linkcode WorkloadKind.createMachine} has returned.
    */
   judge(final: StateMachine<unknown>): readonly Violation[];
 }
@@ -59,16 +62,21 @@ export interface Workload {
 export interface WorkloadKind<Result> {
   /** Its name, for messages. */
   readonly name: string;
-  /** The marks that a batch of seeds with this workload must hit, beside those of the cluster. */
+  /**
+   * The coverage marks that a batch of seeds must reach with this workload, beside `WORLD_MARKS`.
+   */
   readonly marks: readonly string[];
-  /** The version of the state that nodes report. Without it, they exchange no reports. */
+  /** The state version that nodes report to their peers. Without it, they send no reports. */
   readonly stateVersion?: number;
   /** Makes the empty state machine of a node that starts. */
   createMachine(): StateMachine<Result>;
-  /** Returns facts of a state, as JSON, that a snapshot must keep beside revision and hash. */
+  /**
+   * Returns facts about a state, as an object for `JSON.stringify`. They must be the same after a
+   * snapshot is restored, as must the revision and the state hash.
+   */
   summaryOf?(machine: StateMachine<Result>): object;
   /** Makes the clients of one run. */
   create(parts: WorkloadOptions<Result>): Workload;
-  /** A fresh command that any node may propose at any time, to see whether writes are served. */
+  /** Returns a new command that any node may propose at any time, to test that writes succeed. */
   probe(): Uint8Array;
 }
