@@ -1,8 +1,10 @@
-// I31: A start finds on the disk all that was durable, nothing that was never written, and no gap.
+// Checks the state that the production store recovers when a node starts. `FileStorage` and the
+// simulator in `sim/nodes` compare that state with the ledger: their own record, kept outside the
+// files, of what the store has made durable.
 //
-// I32: The recovered term and vote belong to the same moment as the recovered log.
-//
-// I57: A start finds no older record of the last applied entry than was durable.
+// - I31: A start recovers all that was durable, nothing that was never written, and no gap.
+// - I32: The recovered term and vote belong to the same moment as the recovered log.
+// - I57: The recovered record of the last applied entry is at least as new as the durable one.
 //
 // A violation:
 // 1. A node writes a batch with a new term and an entry of that term.
@@ -26,8 +28,9 @@ import {
 import type { SimulatedDisk } from "./disk.ts";
 
 /**
- * Records damage in the ledger. It also restores entries that the ledger has as lost but the start
- * has found, since a batch of repairs may have reached the disk before the crash.
+ * Records in the ledger the entries and snapshots that a start has found damaged. It also restores
+ * entries that the ledger lists as lost but the start has found intact, since a batch of repairs
+ * may have reached the disk before the crash.
  */
 export function noteDamage(ledger: SimulatedDisk, recovered: DurableState): void {
   const { entries } = recovered;
@@ -40,7 +43,7 @@ export function noteDamage(ledger: SimulatedDisk, recovered: DurableState): void
 }
 
 /**
- * Copies the record of the last applied entry that a start has found to the ledger.
+ * Checks the record of the last applied entry that a start has found, and copies it to the ledger.
  *
  * @throws {InvariantViolation} if it is older than one that was durable
  */
@@ -55,7 +58,7 @@ export function checkLastApplied(ledger: SimulatedDisk, found: LogPosition | nul
   if (found === null) ledger.durableApplied = null;
 }
 
-/** Unfinished writes of a node that ended. */
+/** The writes that were in progress when a node crashed. */
 export interface InFlightWrites {
   /** The batch that was being written. */
   readonly writing: PersistBatch | null;
@@ -105,13 +108,19 @@ function isSnapshotOf({ snapshot }: DurableState, meta: SnapshotMeta): boolean {
   return snapshot?.last.index === meta.last.index && snapshot.digest === meta.digest;
 }
 
-/** Whether a snapshot had taken the place of the log before it was lost to damage. */
+/**
+ * Whether the snapshot was installed and then destroyed by damage. The log then begins right after
+ * the snapshot's last entry.
+ */
 function hasLostStateAt(recovered: DurableState, { last }: SnapshotMeta): boolean {
   const { base } = recovered;
   return isStateLost(recovered) && base.index === last.index && base.term === last.term;
 }
 
-/** Returns the difference from the ledger, with `batch` on top of it; null if there is none. */
+/**
+ * Describes how the recovered state differs from the ledger with `batch` appended. Returns null if
+ * they agree.
+ */
 function differenceFrom(
   ledger: SimulatedDisk,
   { hardState, base, entries }: DurableState,

@@ -1,5 +1,9 @@
-// A disk in virtual time: what was synced survives a crash, what was being written does not. The
-// fast stand-in for the real storage; it obeys the same contract.
+// The durable state of a simulated node, in memory: term, vote, log and snapshots. Other files call
+// it the ledger. It knows nothing of time or of unsynced writes, and all of it survives a crash.
+//
+// With `ModelStorage`, this object is the node's only disk. With the production store, it is a
+// second record of what should be durable, with which the files are compared at each start. The
+// invariant checks read it in both cases.
 
 import { concatBytes } from "@raftkv/core/bytes";
 import type { Random } from "@raftkv/core";
@@ -23,14 +27,14 @@ interface StoredSnapshot {
 
 const EMPTY_POSITION = { index: 0, term: 0 } as LogPosition;
 
-/** The durable half of a simulated node. Every change here is already synced. */
+/** The durable state of a simulated node. Every change to it counts as synced. */
 export class SimulatedDisk {
   #hardState: HardState = { term: EMPTY_POSITION.term, votedFor: null };
   #base: LogPosition = EMPTY_POSITION;
   #entries: StoredEntry[] = [];
   #snapshots: StoredSnapshot[] = [];
   #staged: { meta: SnapshotMeta; bytes: Uint8Array[]; size: number } | null = null;
-  /** The last entry that it held when it was last set back. */
+  /** The last index that the log reached before a rollback; 0 once the log has caught up again. */
   #heldIndex = 0;
 
   /** The durable term and vote. */
@@ -54,7 +58,10 @@ export class SimulatedDisk {
     return this.#base.index;
   }
 
-  /** The last entry that a kept snapshot covers; of those in files, what was received. */
+  /**
+   * The last entry that the newest snapshot covers; 0 if there is none. With `FileStorage`, only
+   * snapshots that were received from a peer count.
+   */
   get snapshotIndex(): LogIndex {
     return this.#snapshots.at(-1)?.meta.last.index ?? EMPTY_POSITION.index;
   }
@@ -69,29 +76,34 @@ export class SimulatedDisk {
     return this.#entries[index - this.#base.index - 1]?.kind === "lost";
   }
 
-  /** The last applied entry that is recorded, or null. */
+  /** The node's record on disk of the last entry that it applied, or null. */
   lastApplied: LogPosition | null = null;
-  /** The last such record that storage has called durable. A start may find a later one that is not. */
+  /**
+   * The newest such record that storage has reported as durable. A start may find a newer record
+   * that was written but not yet synced.
+   */
   durableApplied: LogPosition | null = null;
 
-  /** Whether every snapshot that reaches the log was lost to damage. */
+  /** Whether damage has destroyed every snapshot from which the log could be replayed. */
   isStateLost = false;
 
-  /** Whether it lacks entries that it held before it was set back to an earlier state. */
+  /**
+   * Whether the disk was rolled back to an older copy, and its log is still shorter than it was.
+   */
   get isSetBack(): boolean {
     return this.lastIndex < this.#heldIndex;
   }
 
-  /** Whether it lacks nothing that it once held. */
+  /** Whether no entry or snapshot is missing because of damage or a rollback. */
   get isWhole(): boolean {
     return !this.isStateLost && !this.isSetBack &&
       this.#entries.every(({ kind }) => kind !== "lost");
   }
 
   /**
-   * Copies what is durable.
+   * Copies the durable state.
    *
-   * @returns Sets the disk back to the copy.
+   * @returns A function that rolls the disk back to the copy.
    */
   copy(): () => void {
     const hardState = this.#hardState;
@@ -122,7 +134,7 @@ export class SimulatedDisk {
     };
   }
 
-  /** Takes the state that a start found in files, in place of its own. */
+  /** Replaces the contents with the state that a start has recovered from files. */
   load({ hardState, snapshot, base, entries }: DurableState): void {
     this.#hardState = hardState;
     this.#snapshots = snapshot === null ? [] : [{ meta: snapshot, bytes: new Uint8Array() }];
@@ -130,7 +142,10 @@ export class SimulatedDisk {
     this.#entries = [...entries];
   }
 
-  /** Restores compacted entries that a start found: files are deleted in large pieces. */
+  /**
+   * Takes back compacted entries that a start has found in the files. The production store deletes
+   * only whole segments, so its log can begin earlier than this one.
+   */
   regain({ base, entries }: DurableState): void {
     if (base.index >= this.#base.index) return;
     this.#entries.unshift(...entries.slice(0, this.#base.index - base.index));
@@ -145,14 +160,14 @@ export class SimulatedDisk {
     this.#entries[index - this.#base.index - 1] = { kind: "lost", index, term };
   }
 
-  /** Damages all snapshots: the state before the log is lost. */
+  /** Destroys all snapshots, so that the state up to the start of the log is lost. */
   loseSnapshots(): void {
     if (this.#base.index === 0) throw new RangeError("Cannot lose the state: The log begins at 0");
     this.#snapshots = [];
     this.isStateLost = true;
   }
 
-  /** An entry that was lost is there again. */
+  /** Puts back an entry that was lost to damage. Does nothing if the entry is not lost. */
   restore(entry: StoredEntry): void {
     if (this.isLost(entry.index)) this.#entries[entry.index - this.#base.index - 1] = entry;
   }
@@ -162,13 +177,15 @@ export class SimulatedDisk {
     return index > this.#base.index && index <= this.lastIndex;
   }
 
-  /** Some entry that is held, drawn by chance; null if there is none. */
+  /** Returns the index of a random entry of the log; null if the log is empty. */
   anyIndex(random: Random): LogIndex | null {
     if (this.#entries.length === 0) return null;
     return (this.#base.index + 1 + Math.floor(random() * this.#entries.length)) as LogIndex;
   }
 
-  /** A batch has reached the disk. */
+  /**
+   * Records a batch that has become durable. Its entries replace the log from their first index on.
+   */
   append(batch: PersistBatch): void {
     if (batch.hardState !== null) this.#hardState = batch.hardState;
     for (const entry of batch.repairs) {
@@ -189,7 +206,7 @@ export class SimulatedDisk {
     this.#base = { index: last.index, term: last.term };
   }
 
-  /** Keeps a snapshot of the own state machine, and the one before it. */
+  /** Saves a snapshot of the node's own state machine. The disk keeps the two newest snapshots. */
   saveSnapshot(
     point: SnapshotPoint,
     slices: Iterable<Uint8Array>,
@@ -210,7 +227,10 @@ export class SimulatedDisk {
     return found?.bytes.subarray(offset, offset + bytesMax) ?? null;
   }
 
-  /** Takes the first chunk, or the next one; returns the offset that is wanted now. */
+  /**
+   * Stores a chunk of an incoming snapshot if it is the first or the next one. Returns the offset
+   * of the chunk that the sender should send next.
+   */
   stageSnapshot({ meta, offsetBytes, data }: SnapshotChunk): number {
     const isSame = this.#staged?.meta.digest === meta.digest &&
       this.#staged.meta.last.index === meta.last.index;
@@ -223,7 +243,7 @@ export class SimulatedDisk {
     return this.#staged.size;
   }
 
-  /** Makes the staged snapshot the node's own, unless its bytes are not what was promised. */
+  /** Installs the received snapshot. Returns false, and discards it, if its digest is wrong. */
   installSnapshot(meta: SnapshotMeta): boolean {
     const bytes = concatBytes(this.#staged?.bytes ?? []);
     this.#staged = null;
@@ -232,14 +252,16 @@ export class SimulatedDisk {
     return true;
   }
 
-  /** A snapshot whose bytes are kept elsewhere has become the node's own. */
+  /**
+   * Records the installation of a snapshot whose bytes are in the files of the production store.
+   */
   adopt(meta: SnapshotMeta): void {
     this.#install({ meta, bytes: new Uint8Array() });
   }
 
   #install(snapshot: StoredSnapshot): void {
     const { last } = snapshot.meta;
-    // The log may have been compacted beyond it meanwhile.
+    // The log may have been compacted past the snapshot while it was being received.
     if (last.index >= this.#base.index) {
       const held = this.#entries[last.index - this.#base.index - 1];
       const keeps = last.index === this.#base.index || held?.term === last.term;
@@ -249,7 +271,10 @@ export class SimulatedDisk {
     this.#keep(snapshot);
   }
 
-  /** A snapshot that was being saved while a later one was installed comes second. */
+  /**
+   * Keeps the two snapshots with the highest indexes. The order of arrival can differ, because a
+   * node may finish saving its own snapshot after it has installed a later one.
+   */
   #keep(snapshot: StoredSnapshot): void {
     this.isStateLost = false;
     if (!this.isSetBack) this.#heldIndex = 0;

@@ -1,5 +1,17 @@
-// The production store under a simulated node: the real log and the real snapshots, on a disk in
-// memory that can be crashed, filled and made to fail at any operation.
+// Runs the production store under a simulated node. The real log and snapshot code works on an
+// in-memory file system, which faults can crash, fill, or make fail at any operation. `Cluster`
+// uses this class when it is given a segment size, and the faster `ModelStorage` otherwise.
+//
+// The class also checks the store. At each start it compares the recovered state with the ledger,
+// the simulator's own record of what is durable (see `check_recovered.ts`). And it checks:
+//
+// I33: Whatever the store reports as durable is synced.
+//
+// A violation:
+// 1. The store writes a batch to a log segment.
+// 2. It reports the batch as durable before it has synced the segment.
+//
+// Exception: After a start on a full disk, a torn write or an empty last batch may remain unsynced.
 
 import { invariant, type Random, type Storage, StorageFullError } from "@raftkv/core";
 import type {
@@ -30,14 +42,14 @@ export interface FileStorageOptions extends ModelStorageOptions {
   readonly ledger: SimulatedDisk;
   /** Size at which a log segment is closed. */
   readonly segmentBytesMax: number;
-  /** Size of what is read of a snapshot at once. */
+  /** The bytes that one read takes from a snapshot while the state machine is restored. */
   readonly snapshotChunkBytes: number;
 }
 
 /** Time between two attempts on a full disk, as in a real process. */
 const STORAGE_FULL_RETRY_MS = 500;
 
-/** Reserve for the time in which a disk is full. */
+/** The size of the file that the store keeps in reserve, and releases when the disk is full. */
 const RESERVE_BYTES = 2_000;
 
 const PATH = "data";
@@ -46,23 +58,29 @@ const PATH = "data";
 export class FileStorage implements NodeStorage {
   /** The disk, for faults that damage or fill it. */
   readonly vfs: MemoryVfs = new MemoryVfs();
-  /** Files on it, behind the store's back. */
+  /** Direct access to the store's files, which bypasses the store. */
   readonly files: StoredFiles = new StoredFiles(this.vfs, PATH);
-  /** Called before each operation; what it throws, the operation throws. */
+  /** Called before each disk operation. If it throws, the operation fails with that error. */
   beforeOperation: (operation: DiskOperation) => void = () => {};
   readonly #options: FileStorageOptions;
   #store: Storage | null = null;
   #life = 0;
   #isShortOfRoom = false;
-  /** Batch or snapshot that is being written: a crash may keep it or not. */
+  /** The batch and the snapshot that are being written. Each may or may not survive a crash. */
   #writing: PersistBatch | null = null;
   #installing: SnapshotMeta | null = null;
   /** Whether bits have flipped since the last start. */
   #isDamaged = false;
-  /** Calls that the store takes one at a time, and those that move chunks, in order. */
+  /**
+   * The tails of two queues, each of which runs one call at a time. The first orders the calls that
+   * change the log, and the second those that read or write snapshot chunks.
+   */
   #exclusive: Promise<void> = Promise.resolve();
   #chunks: Promise<void> = Promise.resolve();
-  /** Length of each segment that a later batch proves to have been durable before it. */
+  /**
+   * The length of each segment before the last finished batch. That batch proves these bytes to
+   * have been durable, so the store must recognize damage to them as corruption.
+   */
   #provenBytes: ReadonlyMap<string, number> = new Map();
   /** Operations that wait while the disk hangs; null while it works. */
   #stuck: (() => void)[] | null = null;
@@ -90,7 +108,7 @@ export class FileStorage implements NodeStorage {
         vfs: virtualVfs(this.vfs, (kind) => this.#wait(kind)),
         pause: () => Promise.resolve(),
       };
-      // A node that finds no room ends, and is started again.
+      // A real node exits on a full disk and is restarted. Retrying here plays that restart.
       const store = await this.#withRoom(() => openStore(PATH, options));
       const { recovered } = store;
       const unsynced = await this.files.unsyncedLog();
@@ -116,7 +134,7 @@ export class FileStorage implements NodeStorage {
       if (found.batch !== null) events.onPersisted(found.batch);
       ledger.regain(recovered);
       checkLastApplied(ledger, store.lastApplied ?? null);
-      // A store that is short of room deletes log of its own accord.
+      // A store that is short of disk space may have compacted its log without being asked.
       ledger.compact(recovered.base.index);
       noteDamage(ledger, recovered);
       this.#isShortOfRoom = false;
@@ -213,15 +231,15 @@ export class FileStorage implements NodeStorage {
     this.#stuck = null;
     this.#exclusive = Promise.resolve();
     this.#chunks = Promise.resolve();
-    // A process that is killed leaves what it wrote in the cache; a power cut does not.
+    // A killed process leaves its unsynced writes in the page cache. A power cut may lose them.
     if (random() < 1 / 2) this.vfs.kill();
     else this.vfs.crash(random);
   }
 
   /**
-   * Copies the directory at this moment, as a snapshot of a running machine does.
+   * Copies the data directory at this moment, as the snapshot of a running virtual machine does.
    *
-   * @returns Puts the copy in the directory's place; call it while the node is down.
+   * @returns A function that replaces the directory with the copy. Call it while the node is down.
    */
   copy(): () => void {
     const putLedgerBack = this.#options.ledger.copy();
@@ -251,8 +269,8 @@ export class FileStorage implements NodeStorage {
   }
 
   /**
-   * Checks at once that the ledger's state is synced. A crash would show that much later, if at
-   * all.
+   * Throws if a file is unsynced although the store has reported it as durable (I33). A crash would
+   * reveal the missing sync much later, if at all.
    */
   #demandSynced(what: string, unsynced: readonly string[]): void {
     invariant(
@@ -262,16 +280,17 @@ export class FileStorage implements NodeStorage {
     );
   }
 
-  /** Ends all failures that are not damage: there is room again, and no operation fails. */
+  /** Frees the disk's space and stops injecting errors. Damaged data stays damaged. */
   repair(): void {
     this.beforeOperation = () => {};
     this.vfs.capacityBytes = Number.POSITIVE_INFINITY;
   }
 
   /**
-   * Turns a bit over in what is stored, while the node is down; bytes of the last batch are spared.
+   * Flips a random bit in the log or a snapshot, but not in the last batch. Call it while the node
+   * is down.
    *
-   * @returns Where, or null if there is nothing to damage
+   * @returns The position of the bit, or null if there is nothing to damage
    */
   flipBit(random: Random): BitFlip | null {
     const place = this.files.flipBit(random, this.#provenBytes);
@@ -285,8 +304,10 @@ export class FileStorage implements NodeStorage {
   }
 
   /**
-   * Makes a call in an event of its own, and reports its end in another: a crash may come before,
-   * between and after. An error reaches the caller that steps the queue.
+   * Starts an asynchronous call of the store in one event, and calls `done` in a later event. The
+   * node can therefore crash before the call, during it, or before it learns the result. If the
+   * call fails, `events.onFailed` gets the error. If `done` throws, the caller that steps the queue
+   * does.
    */
   #begin<T>(call: () => Promise<T>, done: (value: T) => void): void {
     const { queue, events } = this.#options;
@@ -307,7 +328,8 @@ export class FileStorage implements NodeStorage {
   }
 
   /**
-   * Tells the node that its disk is full, and retries until there is room, as a real process does.
+   * If the store has run short of space, tells the node, and tries to reclaim space until that
+   * succeeds. A real process does the same.
    */
   #maybeReportRoom(): void {
     if (this.#isShortOfRoom || !this.#opened.isShortOfRoom) return;
@@ -341,6 +363,7 @@ export class FileStorage implements NodeStorage {
     return result;
   }
 
+  /** Retries a call until it no longer fails for a full disk. */
   async #withRoom<T>(call: () => Promise<T>): Promise<T> {
     for (let isFull = false;;) {
       try {
@@ -373,7 +396,9 @@ export class FileStorage implements NodeStorage {
     return this.#sleep(kind === "sync" ? syncMs() : kind === "change" ? syncMs() / 10 : 0);
   }
 
-  /** Never resolves once the node has ended. */
+  /**
+   * Waits for `ms` of virtual time, and while the disk hangs. Never resolves if the node crashes.
+   */
   #sleep(ms: number): Promise<void> {
     const { queue } = this.#options;
     const life = this.#life;

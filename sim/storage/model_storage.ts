@@ -1,5 +1,6 @@
-// The fast stand-in for the real storage: a ledger of what is durable, and virtual time. What was
-// synced survives a crash; the batch that was being written survives it by chance, as a whole.
+// The default storage of a simulated node: a fast model of the production store, without files. It
+// keeps the durable state in a `SimulatedDisk`, and adds the time that each operation takes. Synced
+// data survives a crash. A batch that was being written survives whole or not at all, at random.
 
 import type { Random } from "@raftkv/core";
 import type {
@@ -16,13 +17,13 @@ import type { NodeStorage, StorageEvents } from "./node_storage.ts";
 
 /** Options of a model storage. */
 export interface ModelStorageOptions {
-  /** Durable state. */
+  /** The record of the node's durable state, which the storage keeps up to date. */
   readonly ledger: SimulatedDisk;
-  /** Names the life of the directory. */
+  /** The id of the data directory. */
   readonly incarnation: string;
-  /** Events to come. */
+  /** The event queue, which keeps virtual time. */
   readonly queue: EventQueue;
-  /** Decides what survives a crash. */
+  /** The random generator that decides which unsynced writes survive a crash. */
   readonly random: Random;
   /** Returns the duration of the next sync, in milliseconds. */
   readonly syncMs: () => number;
@@ -38,12 +39,12 @@ export class ModelStorage implements NodeStorage {
   /** Operations that wait while the disk hangs; null while it works. */
   #stuck: (() => void)[] | null = null;
 
-  /** Begins with what the ledger holds. */
+  /** Creates a storage whose contents are those of `options.ledger`. */
   constructor(options: ModelStorageOptions) {
     this.#options = options;
   }
 
-  /** Names the life of the directory. */
+  /** The id of the data directory. */
   get incarnation(): string {
     return this.#options.incarnation;
   }
@@ -118,7 +119,9 @@ export class ModelStorage implements NodeStorage {
     for (const finish of stuck) finish();
   }
 
-  /** Ends an operation in `ms`, unless the disk hangs by then or the node has crashed. */
+  /**
+   * Calls `finish` in `ms`, or later if the disk hangs. Never calls it if the node crashes first.
+   */
   #after(ms: number, finish: () => void): void {
     const life = this.#life;
     this.#options.queue.after(ms, () => {

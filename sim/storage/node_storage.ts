@@ -1,5 +1,5 @@
-// The disk of a simulated node. There are two: a fast model that is always right, and the
-// production store over a simulated file system.
+// The interface through which a `SimulatedNode` uses its disk. `ModelStorage` implements it as a
+// fast model. `FileStorage` implements it with the production store on a simulated file system.
 
 import type {
   DurableState,
@@ -14,58 +14,71 @@ import type { StateRestorer, StateSnapshot } from "@raftkv/core/replica";
 
 /** Receives the events of a node's disk. */
 export interface StorageEvents {
-  /** A batch is durable: before its `done`, or when a crash or a start shows that it is. */
+  /**
+   * Called when a batch becomes durable, before the `done` of its `append`. For a batch that a
+   * crash interrupts but that survives, it is called during the crash or the next start.
+   */
   readonly onPersisted: (batch: PersistBatch) => void;
-  /** There is too little room to take new commands, or there is enough again. */
+  /** Called with true when the disk is too full for new commands, and with false once it is not. */
   readonly onRoom: (isShort: boolean) => void;
-  /** Something happened to the files. */
+  /** Called when the storage has recovered from a torn write or a full disk. */
   readonly onEvent: (event: DiskEvent) => void;
-  /** The disk failed: the node must end, and may come back. */
+  /** Called when an operation fails. The node must crash, and may be restarted. */
   readonly onFailed: (error: unknown) => void;
 }
 
-/** The disk under one node, over all its runs. No callback is called after a crash. */
+/**
+ * The storage of one node, which outlives its restarts. A crash cancels the `done` callbacks of all
+ * operations in progress.
+ */
 export interface NodeStorage {
   /** The id of the data directory. */
   readonly incarnation: string;
 
   /**
-   * Reads everything. The bytes of the newest snapshot go to a restorer that `restorer` makes.
+   * Recovers the durable state. If there is a snapshot, the storage calls `restorer` and feeds the
+   * newest snapshot to the result.
    *
-   * @param done Called with what was found, perhaps before this returns.
+   * @param done Called with the recovered state, perhaps before this method returns.
    */
   open(restorer: () => StateRestorer, done: (recovered: DurableState) => void): void;
 
   /** Makes a batch durable. */
   append(batch: PersistBatch, done: () => void): void;
 
-  /** Records the last applied entry, also in the ledger. */
+  /** Records the last applied entry on disk, and in the node's `SimulatedDisk`. */
   recordApplied?(applied: LogPosition): void;
 
   /** Deletes entries up to `through`. */
   compact(through: LogIndex): void;
 
-  /** Saves the state; gives null if there is no room. */
+  /** Saves a snapshot. `done` gets null if the disk is full. */
   saveSnapshot(capture: StateSnapshot, done: (meta: SnapshotMeta | null) => void): void;
 
-  /** Reads a chunk of a kept snapshot; gives null if it is gone. */
+  /** Reads a chunk of a stored snapshot. `done` gets null if the snapshot no longer exists. */
   readChunk(
     chunk: { readonly index: LogIndex; readonly offsetBytes: number; readonly bytesMax: number },
     done: (data: Uint8Array | null) => void,
   ): void;
 
-  /** Keeps a chunk; gives the offset wanted next. */
+  /**
+   * Stores a chunk of an incoming snapshot. `done` gets the offset of the next chunk that is
+   * needed.
+   */
   stage(chunk: SnapshotChunk, done: (nextOffsetBytes: number) => void): void;
 
-  /** Makes the staged snapshot the node's own and feeds it to `restorer`, unless it is damaged. */
+  /**
+   * Installs the received snapshot, and feeds it to `restorer`. If the snapshot is damaged, the
+   * storage does neither, and `done` gets false.
+   */
   install(meta: SnapshotMeta, restorer: StateRestorer, done: (isSound: boolean) => void): void;
 
-  /** The node ended: what was not synced is kept, lost or torn. */
+  /** Simulates a crash of the node. Unsynced writes are kept, lost or torn. */
   crash(): void;
 
-  /** Lets no operation end any more. */
+  /** Makes the disk hang: operations do not finish until `mend` is called or the node crashes. */
   hang(): void;
 
-  /** Lets the operations that hung end, and all later ones. */
+  /** Ends a hang. The operations that were waiting continue. */
   mend(): void;
 }

@@ -1,4 +1,8 @@
-// The files of a simulated node, seen and damaged behind the back of the store that keeps them.
+// Direct access to the files in a simulated node's data directory, which bypasses the store. Checks
+// use it to find unsynced files, and faults use it to copy the directory and to flip bits.
+//
+// The log consists of segment files. The store preallocates a segment with zeros, called blank
+// space here, and appends batches to it. Each batch ends with a commit record (storage/FORMAT.md).
 
 import type { Random } from "@raftkv/core";
 import { inspectDirectory } from "@raftkv/storage/inspect";
@@ -6,16 +10,17 @@ import type { MemoryVfs } from "@raftkv/storage/memory";
 
 /** Position of a flipped bit. */
 export interface BitFlip {
-  /** In which file. */
+  /** The name of the file. */
   readonly name: string;
-  /** In which byte of it. */
+  /** The offset of the byte in that file. */
   readonly offsetBytes: number;
 }
 
 const SUFFIXES = { log: ".log", snapshot: ".bin" } as const;
 
 /**
- * At least as much as a commit record takes: its last bytes may be zeros that are not blank room.
+ * An upper bound on the size of a commit record. A commit record may end in zeros, so this many
+ * bytes after the last nonzero byte of a segment may still be data.
  */
 const COMMIT_BYTES_MAX = 64;
 
@@ -23,16 +28,18 @@ const COMMIT_BYTES_MAX = 64;
 export class StoredFiles {
   readonly #vfs: MemoryVfs;
   readonly #path: string;
-  /** Start of the blank room of each segment in which a bit was flipped since the last start. */
+  /**
+   * Where the blank space begins, for each segment with a bit flipped there since the last start.
+   */
   readonly #blankFrom = new Map<string, number>();
 
-  /** Looks at a directory, which need not be there yet. */
+  /** Creates a view of the directory at `path`, which need not exist yet. */
   constructor(vfs: MemoryVfs, path: string) {
     this.#vfs = vfs;
     this.#path = path;
   }
 
-  /** Written length of each segment; a flipped bit behind it is no writing. */
+  /** The length of each segment without its blank space. A bit flipped in that space is ignored. */
   get segmentBytes(): ReadonlyMap<string, number> {
     const sizes = this.#named("log").map((name) => {
       const writtenBytes = this.#vfs.writtenBytes(this.#path, name);
@@ -41,18 +48,21 @@ export class StoredFiles {
     return new Map(sizes);
   }
 
-  /** The store has looked through its files, and cut off what it did not know: it writes on. */
+  /**
+   * Forgets the bits flipped in blank space. Call it once the store has opened the directory,
+   * because the store then cuts off whatever follows its last batch.
+   */
   onOpened(): void {
     this.#blankFrom.clear();
   }
 
-  /** The first entry that belongs into the newest segment; 0 while there is none. */
+  /** The index at which the newest segment begins, from its file name; 0 if there is no segment. */
   get newestSegmentBegan(): number {
     const newest = this.#named("log").at(-1);
     return Number(newest?.slice(0, -SUFFIXES.log.length).split("-").at(-1) ?? 0);
   }
 
-  /** Segments, snapshots, or both, of which a power cut could take something now. */
+  /** Returns the names of the segments, snapshots, or both, with changes that are not synced. */
   unsynced(kind?: "log" | "snapshot"): string[] {
     const names = kind === undefined
       ? [...this.#named("log"), ...this.#named("snapshot")]
@@ -62,8 +72,9 @@ export class StoredFiles {
   }
 
   /**
-   * Returns the files of which a power cut could take a part of the log or a snapshot. A torn write
-   * or an empty last batch is neither: on a full disk it stays, and the next batch goes to another file.
+   * Returns the files in which a power cut could destroy a part of the log or of a snapshot. Unlike
+   * `unsynced`, it ignores a torn write or an empty batch at the end of a segment. On a full disk
+   * the store leaves those unsynced, and writes the next batch to another file.
    */
   async unsyncedLog(): Promise<readonly string[]> {
     const unsynced = this.unsynced();
@@ -77,11 +88,12 @@ export class StoredFiles {
   }
 
   /**
-   * Flips a bit of the stored data. Bytes of the last batch are spared: if they are damaged, it
-   * cannot be known whether they were acknowledged (storage/FORMAT.md).
+   * Flips a random bit in a segment or a snapshot. It spares the last batch, because the store
+   * cannot tell damage there from a torn write that was never acknowledged (storage/FORMAT.md).
    *
-   * @param provenBytes Length of each segment that a later batch proves to have been durable before.
-   * @returns Where, or null if there is nothing to damage
+   * @param provenBytes The length of each segment before the last batch. Only these bytes of a
+   *   segment are candidates.
+   * @returns The position of the bit, or null if there is nothing to damage
    */
   flipBit(random: Random, provenBytes: ReadonlyMap<string, number>): BitFlip | null {
     const segments = this.#named("log").map((name) => {
@@ -95,9 +107,9 @@ export class StoredFiles {
   }
 
   /**
-   * Flips a bit in room that is written ahead, which holds no data.
+   * Flips a random bit in the blank space of a segment, which holds no data.
    *
-   * @returns Where, or null if there is no such room
+   * @returns The position of the bit, or null if there is no blank space
    */
   flipBlankBit(random: Random): BitFlip | null {
     const written = this.segmentBytes;
@@ -109,7 +121,9 @@ export class StoredFiles {
     return place;
   }
 
-  /** Copies all files; what is returned puts the copies in their place, durably. */
+  /**
+   * Copies all files. Returns a function that durably replaces the directory's files with the copy.
+   */
   copy(): () => void {
     const files = this.#vfs.fileNames(this.#path).map((name) => {
       return { name, bytes: this.#vfs.readFile(this.#path, name) };
@@ -146,5 +160,8 @@ export class StoredFiles {
   }
 }
 
-/** The size of a commit record. A batch is one write, so that of any other begins earlier. */
+/**
+ * The size of an empty batch, which is only a commit record. A batch is a single write, so an
+ * unsynced batch with content begins more than this many bytes before the end of the data.
+ */
 const EMPTY_BATCH_BYTES = 36;

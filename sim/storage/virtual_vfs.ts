@@ -1,13 +1,17 @@
-// A file system in virtual time: the memory disk of the storage package, whose operations take as
-// long as the simulation says and end only if no crash comes before.
+// Wraps the in-memory file system of the storage package, so that its operations take virtual time.
+// `FileStorage` and the simulator in `sim/nodes` run the production store on it. An operation first
+// waits, and then takes effect. If the node crashes during the wait, the operation never happens.
 
 import type { Directory, File, Vfs } from "@raftkv/storage";
 import type { MemoryVfs } from "@raftkv/storage/memory";
 
-/** Resolves when the disk reaches an operation; never, if the program has ended. */
+/** Resolves when the disk gets to an operation of this kind. Never resolves if the node crashes. */
 export type DiskWait = (kind: "read" | "change" | "sync") => Promise<void>;
 
-/** Makes every operation but a write, which ends at once in a cache, wait its time. */
+/**
+ * Returns a file system that calls `wait` before each read, sync, create, rename, remove and
+ * truncate of a file. Writes finish at once, because they only reach the page cache.
+ */
 export function virtualVfs(disk: MemoryVfs, wait: DiskWait): Vfs {
   return {
     async openDirectory(path) {
