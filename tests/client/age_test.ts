@@ -7,6 +7,7 @@ import { runOrThrow } from "../../tools/run.ts";
 import { HEAP_MEASURING_FLAGS } from "../support/heap.ts";
 import { failure, FakeCluster } from "./fake_cluster.ts";
 import { VirtualTime } from "./virtual_time.ts";
+import { heavy } from "../support/heavy.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -105,7 +106,7 @@ Deno.test("a watch that is compacted again and again pauses between its lists", 
   assertLess(4_000, time.nowMs());
 });
 
-Deno.test("retries, and calls that give up, leave nothing in the heap while an outage lasts", async () => {
+heavy.test("retries, and calls that give up, leave nothing in the heap while an outage lasts", async () => {
   const program = new URL("./outage_program.ts", import.meta.url).href;
   const args = ["run", "--quiet", HEAP_MEASURING_FLAGS, program];
   const kept: Record<string, number> = JSON.parse(await runOrThrow(Deno.execPath(), args));

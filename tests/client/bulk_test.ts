@@ -14,6 +14,7 @@ import { RaftKV } from "@raftkv/embed";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { isClaimKey } from "../../client/lease/claim_keys.ts";
 import { until } from "../support/harness/until.ts";
+import { heavy } from "../support/heavy.ts";
 
 /** Returns the keys of a prefix with their exact values and leases. */
 async function contentOf(kv: Client, prefix: string): Promise<unknown[]> {
@@ -147,7 +148,7 @@ Deno.test("a resumed rollback writes the rest, and keeps what others did since",
   assertEquals(await kv.count({ prefix: "k/" }), 1_101);
 });
 
-Deno.test("entries at the limits are restored, and larger ones are listed", async () => {
+heavy.test("entries at the limits are restored, and larger ones are listed", async () => {
   await using kv = await RaftKV.open();
   const { keyBytesMax, valueBytesMax } = LIMITS;
   const bytes = (size: number) => new RawValue(`"${new Uint8Array(size).toBase64()}"`, "base64");
@@ -172,7 +173,7 @@ Deno.test("the keys of etcd's locks are known by their lease", () => {
   assert(!isClaimKey("services/1b", "26") && !isClaimKey("/jobs/lock/1a", undefined));
 });
 
-Deno.test("a prefix goes in one transaction if it fits, and else in batches", async () => {
+heavy.test("a prefix goes in one transaction if it fits, and else in batches", async () => {
   await using kv = await RaftKV.open();
   const long = numbered(`long/${"x".repeat(2_000)}`, 600);
   await fill(kv, ["few/a", "few/b", "many", "many0", ...numbered("many/", 4_100), ...long]);

@@ -6,6 +6,7 @@ import { RaftKV } from "@raftkv/embed";
 import { until } from "../support/harness/until.ts";
 import { VirtualTime } from "./virtual_time.ts";
 import { clientOf, type Intercept, refusal } from "./intercepted_client.ts";
+import { heavy } from "../support/heavy.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 const LOCKS = { prefix: "raftkv/locks/" };
@@ -30,7 +31,7 @@ async function lossOf({ signal }: Claim): Promise<ClaimLostError["kind"]> {
 const noWatches: Intercept = (url, send) =>
   url.includes("/watch") ? refusal("permission_denied") : send();
 
-Deno.test("a holder learns how it has lost, embedded, over HTTP and over a WebSocket", async () => {
+heavy.test("a holder learns how it has lost, embedded, over HTTP and over a WebSocket", async () => {
   await using store = await RaftKV.open({ ...PATIENT, listen: "127.0.0.1:0" });
   const endpoints = [store.node.url];
   await using http = connect({ ...PATIENT, endpoints, webSocket: false });

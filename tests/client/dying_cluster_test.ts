@@ -7,6 +7,7 @@ import { Program } from "../support/harness/program.ts";
 import { until } from "../support/harness/until.ts";
 import { bundle } from "./contract/bundle.ts";
 import { needs } from "../support/needs.ts";
+import { heavy } from "../support/heavy.ts";
 
 async function outlivedBy(runtime: string, args: readonly string[]): Promise<void> {
   await using cluster = await Cluster.start();
@@ -25,7 +26,7 @@ async function outlivedBy(runtime: string, args: readonly string[]): Promise<voi
   await Deno.remove(directory, { recursive: true });
 }
 
-Deno.test("a program in Deno outlives its cluster, and ends when its client is closed", () =>
+heavy.test("a program in Deno outlives its cluster, and ends when its client is closed", () =>
   outlivedBy(Deno.execPath(), ["run", "--quiet", "--no-prompt", "--allow-net"]));
 
 needs("node").test(

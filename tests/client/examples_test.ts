@@ -8,6 +8,7 @@ import * as z from "zod";
 import { blocksOf, isFragment } from "../support/harness/code_blocks.ts";
 import { outcomeOf } from "../support/harness/in_process_cluster.ts";
 import { readTree } from "../../tools/tidy/tree.ts";
+import { heavy } from "../support/heavy.ts";
 
 const EXAMPLES = blocksOf(readTree(new URL("../../client/", import.meta.url))).filter(isFragment);
 const AsyncFunction = (async () => {}).constructor;
@@ -36,7 +37,7 @@ async function run(example: string): Promise<void> {
   await AsyncFunction(...Object.keys(scope), `{${code}\n}`)(...Object.values(scope));
 }
 
-Deno.test("the example of each method runs", async () => {
+heavy.test("the example of each method runs", async () => {
   for (const { place, text } of EXAMPLES) {
     const namesOtherMember = /"n[23]"/.test(text);
     assertEquals(await outcomeOf(run(text)), namesOtherMember ? "member_not_found" : "ok", place);

@@ -4,6 +4,7 @@ import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/asse
 import { ClaimLostError, connect, type Kv, KvError } from "@raftkv/client";
 import { FakeQueue } from "./fake_queue.ts";
 import { VirtualTime } from "./virtual_time.ts";
+import { heavy } from "../support/heavy.ts";
 
 const QUEUE = "raftkv/locks/job/";
 const TTL = 5;
@@ -27,7 +28,7 @@ const aMoment = (time: VirtualTime) =>
 
 const lock = (kv: Kv) => kv.lock("job", { ttl: TTL });
 
-Deno.test("whoever waits in a queue keeps the place through an outage", async () => {
+heavy.test("whoever waits in a queue keeps the place through an outage", async () => {
   const { time, store, kv } = stage();
   store.seize(`${QUEUE}other`);
   const waiting = lock(kv);

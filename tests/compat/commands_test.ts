@@ -6,6 +6,7 @@ import { parseCommandLine } from "../cli/parse.ts";
 import { Cluster } from "../support/harness/cluster.ts";
 import { assertRunsAsNoted, readNotedCommands } from "./noted_commands.ts";
 import { FOURTH_RELEASE, isBefore, promisedBy, RELEASES } from "./release.ts";
+import { heavy } from "../support/heavy.ts";
 
 /**
  * Corrects two results of imports. One that fails at its second line has stored the first, and the keys
@@ -31,7 +32,7 @@ for (const release of RELEASES) {
     for (const line of lines.trimEnd().split("\n")) await parseCommandLine(line);
   });
 
-  Deno.test(`commands end and print as in ${release}, and may tell more`, async () => {
+  heavy.test(`commands end and print as in ${release}, and may tell more`, async () => {
     const recorded = await Deno.readTextFile(promisedBy(release, "commands.ndjson"));
     const hasOldImport = isBefore(release, FOURTH_RELEASE);
     const all = readNotedCommands(hasOldImport ? corrected(recorded) : recorded);

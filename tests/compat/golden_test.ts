@@ -17,13 +17,14 @@ import { GOLDEN, GOLDEN_PORTS, GOLDEN_SETS, unpack, unpackFile } from "./golden_
 import { assertAsNoted, type Noted, readNoted } from "./noted.ts";
 import { RELEASES } from "./release.ts";
 import { slow } from "../support/needs.ts";
+import { heavy } from "../support/heavy.ts";
 
 const MEMBERS = ["n1", "n2", "n4"];
 
 for (const format of GOLDEN_SETS) {
   const set = new URL(`${format}/`, GOLDEN);
   // Each set takes seconds of several processes.
-  const { test } = format.endsWith(RELEASES.at(-1)!) ? Deno : slow;
+  const { test } = format.endsWith(RELEASES.at(-1)!) ? heavy : slow;
 
   test(`${format}: three members' directories go on as the cluster that they were`, async () => {
     using _ports = await goldenPorts();

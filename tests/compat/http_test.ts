@@ -5,6 +5,7 @@ import { assertGreater } from "@std/assert";
 import { Cluster } from "../support/harness/cluster.ts";
 import { assertAsNoted, readNoted } from "./noted.ts";
 import { promisedBy, RELEASES } from "./release.ts";
+import { heavy } from "../support/heavy.ts";
 
 /**
  * Fields that differ because the node has another address or time, or that are meaningful only to the node
@@ -29,7 +30,7 @@ const PASSING = [
 ];
 
 for (const release of RELEASES) {
-  Deno.test(`every route answers as ${release} did, and may tell more`, async () => {
+  heavy.test(`every route answers as ${release} did, and may tell more`, async () => {
     const text = await Deno.readTextFile(promisedBy(release, "http.ndjson"));
     const all = readNoted(text);
     assertGreater(all.length, 80);

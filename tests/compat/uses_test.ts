@@ -35,11 +35,12 @@ import { KV, runSeed } from "@raftkv/sim";
 import { DirectoryInUseError, openStore } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
 import { MemoryHub } from "@raftkv/transport/memory";
+import { heavy } from "../support/heavy.ts";
 
 const N1 = "n1" as NodeId;
 const N2 = "n2" as NodeId;
 
-Deno.test("client: keys, with every option and every field of the answers", async () => {
+heavy.test("client: keys, with every option and every field of the answers", async () => {
   await using kv = await RaftKV.open();
   const written: {
     key: string;
@@ -210,7 +211,7 @@ Deno.test("storage and transport: a log that survives a crash, and two nodes in 
   for (const each of [one, two]) each.close();
 });
 
-Deno.test("sim: a seed is run", async () => {
+heavy.test("sim: a seed is run", async () => {
   const report = await runSeed(1, { workload: KV, stormMsMax: 500 });
   assertEquals([report.seed, report.violation, report.answered > 0], [1, null, true]);
 });

@@ -3,8 +3,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { CHECKOUT, readBlocks } from "../support/harness/checkout.ts";
 import { run, runOrThrow } from "../../tools/run.ts";
+import { heavy } from "../support/heavy.ts";
 
-Deno.test("a program elsewhere uses the client of the repository, with its types", async () => {
+heavy.test("a program elsewhere uses the client of the repository, with its types", async () => {
   const directory = await Deno.makeTempDir({ prefix: "raftkv_client_" });
   try {
     const config = readBlocks("docs/installation.md").find((text) => text.includes('"links"'));

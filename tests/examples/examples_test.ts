@@ -8,6 +8,7 @@ import { Program } from "../support/harness/program.ts";
 import { until } from "../support/harness/until.ts";
 import { BrowserPage } from "../process/browser_page.ts";
 import { needs } from "../support/needs.ts";
+import { heavy } from "../support/heavy.ts";
 
 /** The project that has the examples: the repository, unless `tests/long/outside_test.ts` names one. */
 const PROJECT: { readonly path: string; readonly env?: Readonly<Record<string, string>> } =
@@ -69,7 +70,7 @@ Deno.test("live configuration is in force as soon as it is written", async () =>
   await until("the deletion to show", () => program.stdout.trimEnd().split("\n").length === 3);
 });
 
-Deno.test("a cron job runs on one host, and on the next when that one is gone", async () => {
+heavy.test("a cron job runs on one host, and on the next when that one is gone", async () => {
   await using stage = await Stage.open();
   const first = stage.start("elected_cron", { env: { HOST_NAME: "one", EVERY_MS: "50" } });
   await said(first, "one ran");
@@ -87,7 +88,7 @@ Deno.test("a cron job runs on one host, and on the next when that one is gone", 
   assertMatch(second.stdout, /^two leads with token \d+\n/);
 });
 
-Deno.test("a cron job outlives an outage that is longer than its leadership", async () => {
+heavy.test("a cron job outlives an outage that is longer than its leadership", async () => {
   using ports = new Ports();
   const directory = await Deno.makeTempDir();
   const listen = `127.0.0.1:${ports.numbers[0]}`;
@@ -116,7 +117,7 @@ Deno.test("a cron job outlives an outage that is longer than its leadership", as
   await Deno.remove(directory, { recursive: true });
 });
 
-Deno.test("a daily job does not run again when its leader hands over", async () => {
+heavy.test("a daily job does not run again when its leader hands over", async () => {
   await using stage = await Stage.open();
   const start = (host: string) =>
     stage.start("elected_cron", {
@@ -165,7 +166,7 @@ Deno.test("a lock is held around the work, and let go behind it", async () => {
   assertEquals(await stage.kv.count({ prefix: "raftkv/locks/" }), 0);
 });
 
-Deno.test("a service is listed for as long as it lives", async () => {
+heavy.test("a service is listed for as long as it lives", async () => {
   await using stage = await Stage.open();
   const follower = stage.start("service_registry", { args: ["follow", "api"] });
   await said(follower, "none");
@@ -223,7 +224,7 @@ needs("chromium").test(
   },
 );
 
-Deno.test("a Hono app serves its store to those who have the password", async () => {
+heavy.test("a Hono app serves its store to those who have the password", async () => {
   await using stage = await Stage.open();
   const program = stage.start("hono_app", { env: { PORT: "0", PASSWORD: "secret" } });
   await said(program, "/store/");
@@ -236,7 +237,7 @@ Deno.test("a Hono app serves its store to those who have the password", async ()
   assertEquals(await read("Bearer guess"), "Unauthorized");
 });
 
-Deno.test("a worker sends each welcome mail, shows the one that fails, and ends on SIGTERM", async () => {
+heavy.test("a worker sends each welcome mail, shows the one that fails, and ends on SIGTERM", async () => {
   await using stage = await Stage.open();
   const run = async (...args: string[]) => {
     const program = stage.start("background_jobs", { args });
@@ -256,7 +257,7 @@ Deno.test("a worker sends each welcome mail, shows the one that fails, and ends 
   );
 });
 
-Deno.test("a ledger books a repeated transfer once, refuses an overdraft, and ends on SIGTERM", async () => {
+heavy.test("a ledger books a repeated transfer once, refuses an overdraft, and ends on SIGTERM", async () => {
   await using stage = await Stage.open();
   const program = stage.start("ledger", { env: { PORT: "0" } });
   await said(program, "The ledger serves");

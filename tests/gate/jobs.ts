@@ -1,7 +1,7 @@
 // Divides the checks and tests into jobs, each of which is one process.
 
 import { SUBTASKS } from "../../tools/task/subtasks.ts";
-import { HEAVY_FILES } from "./heavy_files.ts";
+import { SKIP_HEAVY_TESTS } from "../support/heavy.ts";
 import { SKIP_SYSTEM_TESTS, SYSTEM_TAG } from "./report.ts";
 
 /** One run of `deno`. */
@@ -34,6 +34,8 @@ const LOADER = new URL("./load_tests.ts", import.meta.url).href;
 
 /** The files of a job share their modules, which take longer to load than most tests to run. */
 const FILES_PER_JOB = 20;
+/** Without the heavy tests, loading takes an even larger share. */
+const FILES_PER_QUICK_JOB = 40;
 
 /** Folders with long system tests. They start first, in small jobs, so that all cores end together. */
 const LONG_FOLDER =
@@ -52,20 +54,27 @@ export function checkJobs({ ok, system }: Selection): Job[] {
 
 /** Returns jobs that run each test file among `paths` once, except those of `tests/long`. */
 export function testJobs(paths: Iterable<string>, { test, ok, system }: Selection): Job[] {
-  const selected = [...paths].filter((path) => /^tests\/(?!long\/).*_test\.tsx?$/.test(path))
-    .filter((path) => ok || system || !HEAVY_FILES.has(path));
+  const selected = [...paths].filter((path) => /^tests\/(?!long\/).*_test\.tsx?$/.test(path));
   const filter = test || ok ? [] : ["--filter", SYSTEM_TAG];
-  return batchesOf(selected, { system }).map(({ name, files }) => ({
+  const filesPerJob = ok || system ? FILES_PER_JOB : FILES_PER_QUICK_JOB;
+  return batchesOf(selected, { system, filesPerJob }).map(({ name, files }) => ({
     name,
     args: ["test", ...TEST_FLAGS, ...filter, LOADER],
-    env: { TEST_FILES: files.join(","), [SKIP_SYSTEM_TESTS]: system ? "0" : "1" },
+    env: {
+      TEST_FILES: files.join(","),
+      [SKIP_HEAVY_TESTS]: ok ? "0" : "1",
+      [SKIP_SYSTEM_TESTS]: system ? "0" : "1",
+    },
   }));
 }
 
 /** Divides test files by their folders below `tests/`, and large folders into equal parts. */
 export function batchesOf(
   paths: readonly string[],
-  { system }: Pick<Selection, "system">,
+  { system, filesPerJob = FILES_PER_JOB }: {
+    readonly system: boolean;
+    readonly filesPerJob?: number;
+  },
 ): Batch[] {
   const longFolderOf = (path: string) => system ? LONG_FOLDER.exec(path)?.[0] : undefined;
   const isLong = (path: string) => longFolderOf(path) !== undefined;
@@ -74,7 +83,7 @@ export function batchesOf(
     (path) => longFolderOf(path) ?? path.split("/", 2).join("/"),
   );
   return [...folders].flatMap(([folder, all]) => {
-    const size = isLong(folder) ? FILES_PER_LONG_JOB : FILES_PER_JOB;
+    const size = isLong(folder) ? FILES_PER_LONG_JOB : filesPerJob;
     const parts = Map.groupBy(all, (_, index) => index % Math.ceil(all.length / size));
     return Array.from(parts, ([index, files]) => ({
       name: parts.size === 1 ? folder : `${folder} (${index + 1} of ${parts.size})`,

@@ -1,6 +1,5 @@
 // Runs the jobs of `deno task test`, `deno task ok` and `deno task test:system`, or of several of them.
 
-import { HEAVY_FILES } from "./heavy_files.ts";
 import { checkJobs, type Job, testJobs } from "./jobs.ts";
 import { Runner } from "./runner.ts";
 import { RUNTIME_TESTS, whyNoRuntimeTests } from "./runtime_faults.ts";
@@ -27,7 +26,7 @@ const runner = new Runner({ requiresInstalled: has("--require-installed") });
 using scratch = new TemporaryDirectory();
 
 if (!selection.ok && !selection.system) {
-  console.log(`Leaving the static checks and ${HEAVY_FILES.size} heavy test files to deno task ok`);
+  console.log("Leaving the static checks and the heavy tests to deno task ok");
 }
 await runner.run([
   ...checkJobs(selection),

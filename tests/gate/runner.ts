@@ -1,10 +1,11 @@
-// Runs jobs side by side. It prints a line for each job and the output of those that fail. It ends
-// with the causes of the failures, since the end of a long log is what people see, and with the total:
-// `N passed, N failed`.
+// Runs jobs side by side. It prints a line for each job and the output of those that fail. It then
+// lists the slowest tests. It ends with the causes of the failures, since the end of a long log is what
+// people see, and with the total: `N passed, N failed`.
 
 import { Program } from "../support/harness/program.ts";
 import type { Job } from "./jobs.ts";
 import { causeOf, type Count, countOf, summaryOf } from "./report.ts";
+import { slowestOf, type Timing, timingsOf } from "./slowest.ts";
 
 /** Ends a job that hangs; its output then shows the test. */
 const JOB_MS_MAX = 15 * 60_000;
@@ -26,6 +27,7 @@ export class Runner {
   readonly #print: (line: string) => void;
   readonly #counts: Count[] = [];
   readonly #causes: string[] = [];
+  readonly #timings: Timing[] = [];
 
   constructor({ requiresInstalled, print = console.log }: RunnerOptions) {
     this.#requiresInstalled = requiresInstalled;
@@ -53,8 +55,10 @@ export class Runner {
     this.#record(name, { passed: 0, failed: 0, skipped: [reason] });
   }
 
-  /** Prints the causes of the failures and the total, and returns the exit code. */
+  /** Prints the slowest tests, the causes of the failures and the total, and returns the exit code. */
   finish(): number {
+    const slowest = slowestOf(this.#timings);
+    if (slowest !== null) this.#print(`\n${slowest}\n`);
     this.#print([...this.#causes, summaryOf(this.#counts)].join("\n\n"));
     return this.#counts.some(({ failed }) => failed > 0) ? 1 : 0;
   }
@@ -73,6 +77,7 @@ export class Runner {
       this.#print(`${output}\nRepeat: ${repeat ?? [...variables, "deno", ...args].join(" ")}`);
       this.#causes.push(`${name} failed:\n${causeOf(output)}`);
     }
+    this.#timings.push(...timingsOf(name, program.stdout));
     const { passed, failed } = this.#record(name, countOf(program.stdout, ok));
     return [
       failed === 0 ? "ok    " : "FAILED",

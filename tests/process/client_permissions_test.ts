@@ -5,6 +5,7 @@ import { Cluster } from "../support/harness/cluster.ts";
 import { CHECKOUT } from "../support/harness/checkout.ts";
 import { runOrThrow } from "../../tools/run.ts";
 import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
+import { heavy } from "../support/heavy.ts";
 
 /** Runs a script with a command of Deno, and returns its output. */
 function runScript(
@@ -17,7 +18,7 @@ function runScript(
   return runOrThrow(Deno.execPath(), [...args, ...flags, site.path("script.ts")]);
 }
 
-Deno.test("a client learns only the members that it may reach without a prompt", async () => {
+heavy.test("a client learns only the members that it may reach without a prompt", async () => {
   await using site = new InProcessCluster();
   await using cluster = await Cluster.start();
   const [given, permitted] = cluster.urls.map((url) => new URL(url));
@@ -32,7 +33,7 @@ Deno.test("a client learns only the members that it may reach without a prompt",
   assertEquals(JSON.parse(printed), [given!.origin, permitted!.origin]);
 });
 
-Deno.test("tests that share a client pass the sanitizer without access to the environment", async () => {
+heavy.test("tests that share a client pass the sanitizer without access to the environment", async () => {
   await using site = new InProcessCluster();
   const { url } = await site.start();
   await runScript(

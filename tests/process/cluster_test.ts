@@ -4,6 +4,7 @@ import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert"
 import { Place, shown } from "./place.ts";
 import type { Program } from "../support/harness/program.ts";
 import { signalTo } from "./signal.ts";
+import { heavy } from "../support/heavy.ts";
 
 async function put(port: number, value: string): Promise<void> {
   const response = await fetch(`http://127.0.0.1:${port}/kv/name`, {
@@ -27,7 +28,7 @@ async function assertRefused(program: Program, message: RegExp): Promise<void> {
   assertEquals(program.stderr.trimEnd().split("\n").length, 1, program.stderr);
 }
 
-Deno.test("raftkv cluster says who leads, where and what to try; Ctrl-C stops it, a second start carries on", async () => {
+heavy.test("raftkv cluster says who leads, where and what to try; Ctrl-C stops it, a second start carries on", async () => {
   await using place = new Place();
   const [first = 0, second = 0, third = 0] = place.ports();
   const program = await place.up();
@@ -55,7 +56,7 @@ Deno.test("raftkv cluster says who leads, where and what to try; Ctrl-C stops it
   assertEquals([await again.ended, again.stderr], [{ code: 0, signal: null }, ""]);
 });
 
-Deno.test("a node that is killed is started again, and the cluster says so", async () => {
+heavy.test("a node that is killed is started again, and the cluster says so", async () => {
   await using place = new Place();
   const [port = 0] = place.ports();
   const program = await place.up();
@@ -71,28 +72,28 @@ Deno.test("a node that is killed is started again, and the cluster says so", asy
   assertEquals(await get(port), "before");
 });
 
-Deno.test("nodes do not outlive a cluster that is killed", async () => {
+heavy.test("nodes do not outlive a cluster that is killed", async () => {
   await using place = new Place();
   const program = await place.up({ isTask: false });
   await program.kill();
   await place.empty();
 });
 
-Deno.test("a port that is taken is one clear line", async () => {
+heavy.test("a port that is taken is one clear line", async () => {
   await using place = new Place();
   const [, port = 0] = place.ports();
   using _taken = Deno.listen({ hostname: "127.0.0.1", port });
   await assertRefused(place.start(), new RegExp(`Cannot start n2: .*${port}`));
 });
 
-Deno.test("a directory that cannot be made is one clear line", async () => {
+heavy.test("a directory that cannot be made is one clear line", async () => {
   await using place = new Place();
   const file = `${place.directory}/file`;
   await Deno.writeTextFile(file, "");
   await assertRefused(place.start({ data: `${file}/data` }), /Cannot start n[123]: .*file\/data/);
 });
 
-Deno.test("a directory in use by another process is one clear line, and that one goes on", async () => {
+heavy.test("a directory in use by another process is one clear line, and that one goes on", async () => {
   await using place = new Place();
   const [port = 0] = place.ports();
   await place.up();

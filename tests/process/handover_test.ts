@@ -5,6 +5,7 @@ import { Cluster } from "../support/harness/cluster.ts";
 import type { ServedNode } from "../support/harness/served_node.ts";
 import { Load } from "./load.ts";
 import { slow } from "../support/needs.ts";
+import { heavy } from "../support/heavy.ts";
 
 /** Stops a node. One that waited for its election timeout would outlast `until`. */
 async function stopCleanly(node: ServedNode): Promise<void> {
@@ -65,7 +66,7 @@ async function write(url: string, signal: AbortSignal): Promise<string[]> {
   return failures;
 }
 
-Deno.test("nodes that are stopped together wait for nobody to take over", async () => {
+heavy.test("nodes that are stopped together wait for nobody to take over", async () => {
   await using cluster = await Cluster.startSteady();
   await Promise.all(cluster.nodes.map(stopCleanly));
 });

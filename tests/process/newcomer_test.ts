@@ -8,6 +8,7 @@ import { curl, wordsOf } from "./prompt.ts";
 import { raftkv } from "./raftkv.ts";
 import type { ServedNode } from "../support/harness/served_node.ts";
 import { needs } from "../support/needs.ts";
+import { heavy } from "../support/heavy.ts";
 
 type Lines = readonly (readonly [line: string, prints: RegExp])[];
 
@@ -122,7 +123,7 @@ needs("curl").test("every line for curl under /v1 works", async () => {
   }
 });
 
-Deno.test("every line for raftkv works, whichever node it asks, and prints what it should", async () => {
+heavy.test("every line for raftkv works, whichever node it asks, and prints what it should", async () => {
   await using cluster = await Cluster.startSteady();
   for (const [node, line, prints] of inTurn(cluster, RAFTKV_LINES)) {
     const { code, stdout, stderr } = await raftkv(argsFor(node, line), { endpoints: node.url });

@@ -8,6 +8,7 @@ import { task } from "./raftkv.ts";
 import { MAIN } from "../support/harness/served_node.ts";
 import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { until } from "../support/harness/until.ts";
+import { heavy } from "../support/heavy.ts";
 
 /** A proxy that refuses every request with a response of its own. */
 class Proxy implements AsyncDisposable {
@@ -38,7 +39,7 @@ async function done(program: Program): Promise<string> {
   return program.stdout;
 }
 
-Deno.test("commands and nodes reach this machine past the proxy", async () => {
+heavy.test("commands and nodes reach this machine past the proxy", async () => {
   await using proxy = new Proxy();
   using ports = new Ports();
   const directory = Deno.makeTempDirSync({ prefix: "raftkv_" });
@@ -64,7 +65,7 @@ Deno.test("commands and nodes reach this machine past the proxy", async () => {
   assertEquals(proxy.asked, []);
 });
 
-Deno.test("what a proxy keeps from other machines is told with its name and the way past it", async () => {
+heavy.test("what a proxy keeps from other machines is told with its name and the way past it", async () => {
   await using proxy = new Proxy();
   for (const verb of ["get a", "health"]) {
     const line = ["raftkv", ...verb.split(" "), "--node", "http://n1.test:8001", "--timeout", "3s"];
@@ -75,7 +76,7 @@ Deno.test("what a proxy keeps from other machines is told with its name and the 
   }
 });
 
-Deno.test("the clients reach this machine past the proxy, even if they may not read its variable", async () => {
+heavy.test("the clients reach this machine past the proxy, even if they may not read its variable", async () => {
   await using proxy = new Proxy();
   await using site = new InProcessCluster();
   const { url } = await site.start();

@@ -4,6 +4,7 @@ import { assertEquals } from "@std/assert";
 import { ByteSlab } from "@raftkv/core/codec";
 import { listenPlain, urlOfAddress } from "@raftkv/server/listener";
 import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
+import { heavy } from "../support/heavy.ts";
 
 /** On both sides of the size of each buffer. */
 const SIZES = [2_048, 4_096, 8_192, 16_384, 65_536, 131_072, 262_144].flatMap((
@@ -12,7 +13,7 @@ const SIZES = [2_048, 4_096, 8_192, 16_384, 65_536, 131_072, 262_144].flatMap((
 
 for (const scheme of ["http", "https"]) {
   for (const http1 of [true, false]) {
-    Deno.test(`documents come back as they were put: ${scheme}, HTTP/${http1 ? 1.1 : 2}`, async () => {
+    heavy.test(`documents come back as they were put: ${scheme}, HTTP/${http1 ? 1.1 : 2}`, async () => {
       await using site = new InProcessCluster();
       const { url } = await site.start(scheme === "https" ? site.tls : {});
       using client = Deno.createHttpClient({

@@ -11,6 +11,7 @@ import { spendBudget } from "../support/spent_budget.ts";
 import { appUnderTest } from "./app_under_test.ts";
 import { connect, resultOf } from "./ws_client.ts";
 import { systemHost } from "../../server/host/system_host.ts";
+import { heavy } from "../support/heavy.ts";
 
 const LINES = { headers: { accept: "application/x-ndjson" } };
 
@@ -19,7 +20,7 @@ const FILLING = Array.from({ length: 20 }, (_, txn) => ({
   success: Array.from({ length: 128 }, (_, at) => ({ put: { key: `k${txn}/${at}`, value: 1 } })),
 }));
 
-Deno.test("a cheap write overtakes the costly ones of another socket, but not of its own", async () => {
+heavy.test("a cheap write overtakes the costly ones of another socket, but not of its own", async () => {
   await using site = new InProcessCluster();
   const { url } = await site.start();
   await site.connect({ url }).put("a", 0);

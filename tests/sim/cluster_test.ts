@@ -4,6 +4,7 @@ import type { RequestId } from "@raftkv/core/replica";
 import { Cluster, type ClusterOptions } from "@raftkv/sim";
 import { JournalMachine, line } from "../support/journal_machine.ts";
 import { entries } from "../support/harness/raft_messages.ts";
+import { heavy } from "../support/heavy.ts";
 
 function cluster(options: Partial<ClusterOptions<number>> = {}): Cluster<number> {
   return new Cluster<number>({
@@ -57,7 +58,7 @@ Deno.test("a leader is there within two election timeouts", () => {
 });
 
 // [E-11]
-Deno.test("a killed leader is replaced within half a heartbeat, however many are left", () => {
+heavy.test("a killed leader is replaced within half a heartbeat, however many are left", () => {
   for (const size of [3, 5, 7]) {
     for (let seed = 1; seed <= 20; seed++) {
       const subject = cluster({ seed, size });
@@ -136,7 +137,7 @@ Deno.test("a slow follower far behind does not start elections while it catches 
 });
 
 // [E-6]
-Deno.test("a majority that can talk elects a leader, whatever else is cut (E16, E22)", () => {
+heavy.test("a majority that can talk elects a leader, whatever else is cut (E16, E22)", () => {
   const topologies: Record<string, (subject: Cluster<number>, leader: NodeId) => void> = {
     "the old leader behind a bridge": (subject, leader) => {
       const [bridge] = othersThan(subject, leader);

@@ -5,6 +5,7 @@ import { type CommandResult, encodeCommand, KvStateMachine, type Operation } fro
 import { Cluster, FileStorage } from "@raftkv/sim";
 import { yieldToEventLoop } from "@raftkv/storage/memory";
 import { del, put } from "../core/kv/apply.ts";
+import { heavy } from "../support/heavy.ts";
 
 const LOG_BYTES = 20_000;
 const SEGMENT_BYTES_MAX = 5_000;
@@ -67,7 +68,7 @@ async function alone({ capacityBytes = Infinity, seed = 1 } = {}) {
   return { commit, maybeCommit, most, vfs, wait };
 }
 
-Deno.test("a directory takes no more than five times the state and some log, and little once all is deleted", async () => {
+heavy.test("a directory takes no more than five times the state and some log, and little once all is deleted", async () => {
   const { commit, most, vfs, wait } = await alone();
   for (let n = 0; n < 2_000; n++) await commit(put(`k${n % KEYS}`, VALUE + n));
   const boundBytes = 5 * most.stateBytes + 3 * LOG_BYTES + 3 * SEGMENT_BYTES_MAX;
@@ -81,7 +82,7 @@ Deno.test("a directory takes no more than five times the state and some log, and
   assert(vfs.usedBytes < 3 * SEGMENT_BYTES_MAX, `${vfs.usedBytes} bytes are left`);
 });
 
-Deno.test("on a disk with room for the state, its keys once more and some log, writes go on within seconds, without an operator", async () => {
+heavy.test("on a disk with room for the state, its keys once more and some log, writes go on within seconds, without an operator", async () => {
   const overwrite = async (options: { capacityBytes?: number; seed: number }) => {
     const { commit, most } = await alone(options);
     for (let n = 0; n < 1_000; n++) await commit(put(`k${n % KEYS}`, VALUE + n));

@@ -15,6 +15,7 @@ import type { Entry } from "@raftkv/core/raft";
 import { FAULT_CLASSES, KV, runSeed } from "@raftkv/sim";
 import { LIMIT_MARKS } from "../../sim/workload/command_marks.ts";
 import { slow } from "../support/needs.ts";
+import { heavy } from "../support/heavy.ts";
 
 // The marks count each kind of command, operation and mutation that took effect.
 slow.test("every kind of command is applied under faults, and all answers have one explanation", async () => {
@@ -59,7 +60,7 @@ class Misreading extends KvStateMachine {
   }
 }
 
-Deno.test("a store that counts a repeated request twice is found out (I22)", async () => {
+heavy.test("a store that counts a repeated request twice is found out (I22)", async () => {
   // Asked for again under its name, it acts again: the name is not looked at.
   const nameless = ({ once: _, ...command }: Command & { once?: unknown }) => command as Command;
   const createMachine = () => new Misreading(nameless);
@@ -72,7 +73,7 @@ Deno.test("a store that counts a repeated request twice is found out (I22)", asy
   assertEquals([...found], ["I22 exactly once"]);
 });
 
-Deno.test("a store that carries out half of a transaction is found out (I30)", async () => {
+heavy.test("a store that carries out half of a transaction is found out (I30)", async () => {
   const half = (command: Command): Command =>
     command.kind === "commit" && command.operations.length > 1
       ? { ...command, operations: command.operations.slice(1) }
@@ -80,7 +81,7 @@ Deno.test("a store that carries out half of a transaction is found out (I30)", a
   await findsOut("I30 transactions are atomic", () => new Misreading(half));
 });
 
-Deno.test("a store whose leases never end is found out (I28)", async () => {
+heavy.test("a store whose leases never end is found out (I28)", async () => {
   class Undying extends KvStateMachine {
     override apply(entry: Entry) {
       return super.apply({ ...entry, timeMs: 1 });
@@ -93,7 +94,7 @@ Deno.test("a store whose leases never end is found out (I28)", async () => {
   await findsOut("I28 leases live as long as promised", () => new Undying());
 });
 
-Deno.test("a store that tells a watch of all but one event of a revision is found out (I27)", async () => {
+heavy.test("a store that tells a watch of all but one event of a revision is found out (I27)", async () => {
   class Forgetful extends KvStateMachine {
     override eventsAt(revision: number, isWanted: (key: Key) => boolean) {
       return super.eventsAt(revision, isWanted).take(1);

@@ -3,6 +3,7 @@ import { ADAPTIVE_TIMING, DEFERRING_FLOW_CONTROL, type NodeId } from "@raftkv/co
 import { Cluster } from "@raftkv/sim";
 import { APPLIED_VERSION } from "../../core/versions.ts";
 import { JournalMachine, line } from "../support/journal_machine.ts";
+import { heavy } from "../support/heavy.ts";
 
 type Fault = (cluster: Cluster<number>, leader: NodeId) => void;
 
@@ -40,7 +41,7 @@ function checkWritesOutlast(fault: Fault, { version = 1, isLeaderUp = true } = {
 }
 
 // [P-10]
-Deno.test("every write takes effect once while the leader is cut off", () => {
+heavy.test("every write takes effect once while the leader is cut off", () => {
   checkWritesOutlast((cluster, leader) => {
     cluster.isolate(leader);
     cluster.queue.after(3_000, () => cluster.network.heal());
@@ -48,7 +49,7 @@ Deno.test("every write takes effect once while the leader is cut off", () => {
 });
 
 // [P-10]
-Deno.test("every write takes effect once while the leader is paused", () => {
+heavy.test("every write takes effect once while the leader is paused", () => {
   checkWritesOutlast((cluster, leader) => {
     cluster.node(leader).pause();
     cluster.queue.after(3_000, () => cluster.node(leader).resume());
@@ -56,12 +57,12 @@ Deno.test("every write takes effect once while the leader is paused", () => {
 });
 
 // [P-10]
-Deno.test("every write at a follower takes effect once if the leader crashes", () => {
+heavy.test("every write at a follower takes effect once if the leader crashes", () => {
   checkWritesOutlast((cluster, leader) => cluster.crash(leader), { isLeaderUp: false });
 });
 
 // [P-12]
-Deno.test("at version 5 that also holds if the leader restarts at once", () => {
+heavy.test("at version 5 that also holds if the leader restarts at once", () => {
   const restart: Fault = (cluster, leader) => {
     cluster.crash(leader);
     cluster.start(leader);
@@ -70,7 +71,7 @@ Deno.test("at version 5 that also holds if the leader restarts at once", () => {
 });
 
 // [P-11]
-Deno.test("a write that its node finds only in a snapshot is unknown, and takes effect once", () => {
+heavy.test("a write that its node finds only in a snapshot is unknown, and takes effect once", () => {
   for (const isAtLeader of [true, false]) {
     const createMachine = () => new JournalMachine();
     const cluster = new Cluster<number>({

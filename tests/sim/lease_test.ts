@@ -7,6 +7,7 @@ import { pcg32, type Random } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";
 import { Cluster } from "@raftkv/sim";
 import { JournalMachine, line } from "../support/journal_machine.ts";
+import { heavy } from "../support/heavy.ts";
 
 /** Clocks do not run apart here, so that a lease lasts to the last millisecond. */
 const TIMING = {
@@ -112,7 +113,7 @@ function run(seed: number, trouble: (stage: Stage) => void) {
 
 for (const [name, trouble] of Object.entries(TROUBLES)) {
   // [Q-7] [Q-8] [Q-9]
-  Deno.test(`no lease read is stale when ${name}`, () => {
+  heavy.test(`no lease read is stale when ${name}`, () => {
     let byLease = 0;
     let elsewhere = 0;
     for (let seed = 1; seed <= 12; seed++) {

@@ -6,6 +6,7 @@ import type { LogIndex, NodeId } from "@raftkv/core/raft";
 import { isCorrupt } from "@raftkv/core/raft";
 import { CALM_NETWORK, Cluster, type ClusterOptions } from "@raftkv/sim";
 import { JournalMachine, line } from "../support/journal_machine.ts";
+import { heavy } from "../support/heavy.ts";
 
 const WRITES = 12;
 
@@ -135,7 +136,7 @@ Deno.test("a node behind in the log, with no chance to lead, still gives what th
 });
 
 // [D-7]
-Deno.test("repairs that a crash interrupts begin again, and end", () => {
+heavy.test("repairs that a crash interrupts begin again, and end", () => {
   for (let seed = 1; seed <= 20; seed++) {
     const subject = fallen({ seed, syncMsMax: 40 });
     for (const n of [2, 5, 11]) subject.node("n1").disk.lose(indexOf(n));
@@ -215,7 +216,7 @@ function short(
 }
 
 // [X-3]
-Deno.test("two of three that are up serve, though the entry that one lost is in the other's snapshot alone", () => {
+heavy.test("two of three that are up serve, though the entry that one lost is in the other's snapshot alone", () => {
   for (let seed = 1; seed <= 10; seed++) {
     const { subject, victim, peers: [peer] } = short({ seed });
     subject.start(victim);
@@ -227,7 +228,7 @@ Deno.test("two of three that are up serve, though the entry that one lost is in 
 });
 
 // [X-3]
-Deno.test("a snapshot comes without a leader from whoever is there, over a bad network, part by part", () => {
+heavy.test("a snapshot comes without a leader from whoever is there, over a bad network, part by part", () => {
   const network = { ...CALM_NETWORK, dropRate: 0.1, duplicateRate: 0.2, delayMsMax: 30 };
   for (let seed = 1; seed <= 10; seed++) {
     const { subject, victim, peers } = short({ seed, size: 5, snapshotChunkBytes: 16 });
@@ -266,7 +267,7 @@ function ahead(seed: number): { subject: Cluster<number>; victim: NodeId; writes
 }
 
 // [X-5]
-Deno.test("a node whose log begins behind the leader's newest snapshot has another one, though nothing is written", () => {
+heavy.test("a node whose log begins behind the leader's newest snapshot has another one, though nothing is written", () => {
   const clusters = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10].values().flatMap(ahead).take(5).toArray();
   assertEquals(clusters.length, 5, "the snapshots drift apart");
   for (const { subject, victim, writes } of clusters) {

@@ -3,8 +3,9 @@
 import { assertEquals } from "@std/assert";
 import { slow } from "../support/needs.ts";
 import { runSeeds } from "../support/run_seeds.ts";
+import { heavy } from "../support/heavy.ts";
 
-Deno.test("no invariant is broken in seeds 1 to 10", async () => {
+heavy.test("no invariant is broken in seeds 1 to 10", async () => {
   await runSeeds(1, 10);
 });
 

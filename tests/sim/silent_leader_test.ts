@@ -2,6 +2,7 @@ import { assertEquals } from "@std/assert";
 import { ADAPTIVE_TIMING, DEFERRING_FLOW_CONTROL } from "@raftkv/core/raft";
 import { Cluster } from "@raftkv/sim";
 import { JournalMachine, line } from "../support/journal_machine.ts";
+import { heavy } from "../support/heavy.ts";
 
 /** A cluster with the timing of a server, whose leader has just committed some writes in a row. */
 function busy(
@@ -25,7 +26,7 @@ function busy(
 }
 
 // [E-18] [E-19]
-Deno.test("a leader that falls silent under writes is replaced within 550 ms, however many are left", () => {
+heavy.test("a leader that falls silent under writes is replaced within 550 ms, however many are left", () => {
   for (const size of [3, 5]) {
     for (let seed = 1; seed <= 10; seed++) {
       const { cluster, leader } = busy({ seed, size });

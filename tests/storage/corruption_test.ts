@@ -34,6 +34,7 @@ import {
   save,
 } from "./workload.ts";
 import { diskWith, WHOLE } from "./sound_directory.ts";
+import { heavy } from "../support/heavy.ts";
 
 Deno.test("snapshots without a log are refused", async () => {
   const vfs = diskWith("", null);
@@ -114,7 +115,7 @@ Deno.test("a damaged entry in the last segment is named, and repaired by a batch
   assertEquals([report.isDamaged, report.segments[0]!.condition], [false, "mended"]);
 });
 
-Deno.test("a power cut at any operation of a repair leaves the entry lost or repaired, and nothing else touched", async () => {
+heavy.test("a power cut at any operation of a repair leaves the entry lost or repaired, and nothing else touched", async () => {
   const outcomes = new Set<string>();
   for (let seed = 0; seed < 200; seed++) {
     const vfs = new MemoryVfs();

@@ -6,6 +6,7 @@ import { scanSegment } from "../../storage/wal/segment_scan.ts";
 import { batchOf, entryOf } from "../../storage/testing/fixtures.ts";
 import { differenceFrom, EMPTY, type Model, openOn, PATH, WORKLOAD } from "./workload.ts";
 import { slow } from "../support/needs.ts";
+import { heavy } from "../support/heavy.ts";
 
 interface Cut {
   readonly vfs: MemoryVfs;
@@ -18,7 +19,7 @@ interface Cut {
 
 const OPERATIONS = await countOperations();
 
-Deno.test("a power cut at any operation loses no acknowledged write and leaves none incomplete", async () => {
+heavy.test("a power cut at any operation loses no acknowledged write and leaves none incomplete", async () => {
   for (let operation = 0; operation < OPERATIONS; operation++) {
     for (let seed = 0; seed < 12; seed++) {
       const cut = await runUntil(operation);
@@ -53,7 +54,7 @@ Deno.test("what a store recovered after kill -9 survives a power cut right after
   }
 });
 
-Deno.test("a recovered store takes the next batch and keeps it", async () => {
+heavy.test("a recovered store takes the next batch and keeps it", async () => {
   for (let operation = 0; operation < OPERATIONS; operation++) {
     const cut = await runUntil(operation);
     cut.vfs.crash(pcg32(operation));
@@ -69,7 +70,7 @@ Deno.test("a recovered store takes the next batch and keeps it", async () => {
   }
 });
 
-Deno.test("a recovered directory holds nothing but whole segments and named snapshots", async () => {
+heavy.test("a recovered directory holds nothing but whole segments and named snapshots", async () => {
   for (let operation = 0; operation < OPERATIONS; operation++) {
     const { vfs } = await runUntil(operation);
     vfs.crash(pcg32(operation));

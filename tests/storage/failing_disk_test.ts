@@ -7,8 +7,9 @@ import { pcg32 } from "@raftkv/core/random";
 import { scanSegment } from "../../storage/wal/segment_scan.ts";
 import { batchOf, entriesOf, entryOf, hardStateOf } from "../../storage/testing/fixtures.ts";
 import { differenceFrom, EMPTY, openOn, PATH, receive, WORKLOAD } from "./workload.ts";
+import { heavy } from "../support/heavy.ts";
 
-Deno.test("a disk that is full at any byte leaves no incomplete write, and the store continues when there is space", async () => {
+heavy.test("a disk that is full at any byte leaves no incomplete write, and the store continues when there is space", async () => {
   const roomForAll = await bytesOfWorkload();
   let refusals = 0;
   for (let room = 200; room < roomForAll; room += 97) {
@@ -102,7 +103,7 @@ Deno.test("a disk that fills up while nothing can be freed refuses each batch an
   assertEquals(reopened.recovered.entries, [entryOf(1, 1)]);
 });
 
-Deno.test("a disk that is full at any step of a rotation leaves a log that opens", async () => {
+heavy.test("a disk that is full at any step of a rotation leaves a log that opens", async () => {
   for (let room = 0; room < 400; room++) {
     const vfs = new MemoryVfs();
     const store = await openOn(vfs);

@@ -13,6 +13,7 @@ import { facility, mountForgetfulDisk, mountSmallDisk, useStrace } from "./real_
 import { Writer } from "./real_disk/writer_process.ts";
 import { IDENTITY } from "./workload.ts";
 import { needs } from "../support/needs.ts";
+import { heavy } from "../support/heavy.ts";
 
 const asked = parseArgs(Deno.args, { string: ["kills", "cuts"] });
 const KILLS = Number(asked.kills ?? 14);
@@ -23,7 +24,7 @@ const FORGETFUL_DISK = await facility(mountForgetfulDisk);
 const STRACE = await facility(useStrace);
 const SMALL_DISK = await facility(() => mountSmallDisk(48));
 
-Deno.test("kill -9 at any operation loses nothing that was acknowledged", async () => {
+heavy.test("kill -9 at any operation loses nothing that was acknowledged", async () => {
   const path = await Deno.makeTempDir();
   const life = new Life(path, pcg32(1));
   for (let cycle = 0; cycle < KILLS; cycle++) await life.runAndKill(cycle);
@@ -32,7 +33,7 @@ Deno.test("kill -9 at any operation loses nothing that was acknowledged", async 
   console.log(`${KILLS} kills, ${life.promised} entries acknowledged, none lost`);
 });
 
-Deno.test("a directory that is set back to a copy holds what was acknowledged by then", async () => {
+heavy.test("a directory that is set back to a copy holds what was acknowledged by then", async () => {
   const root = await Deno.makeTempDir();
   const [path, before] = [`${root}/data`, `${root}/before`];
   const life = new Life(path, pcg32(3));
@@ -51,7 +52,7 @@ Deno.test("a directory that is set back to a copy holds what was acknowledged by
   await Deno.remove(root, { recursive: true });
 });
 
-Deno.test("of two processes on one directory the second one ends, and the first goes on", async () => {
+heavy.test("of two processes on one directory the second one ends, and the first goes on", async () => {
   const path = await Deno.makeTempDir();
   await using first = new Writer({ path });
   await first.hasPromised(BATCHES);

@@ -24,6 +24,7 @@ import {
 } from "../../storage/testing/fixtures.ts";
 import { diskWith, LAST_SEGMENT, WHOLE } from "./sound_directory.ts";
 import { IDENTITY, PATH } from "./workload.ts";
+import { heavy } from "../support/heavy.ts";
 
 const AFTER = { clusterId: "new", nodeId: IDENTITY.nodeId };
 const ALONE = configurationOf([{ id: IDENTITY.nodeId, url: "http://n1:8001" }]);
@@ -90,7 +91,7 @@ Deno.test("the member becomes the first of a new cluster, and its old files stay
   assertEquals(again.recovered.entries.length, 7);
 });
 
-Deno.test("a crash at any operation leaves the old member, the new one, or a refused directory", async () => {
+heavy.test("a crash at any operation leaves the old member, the new one, or a refused directory", async () => {
   const seen = new Set<string>();
   for (let crashAt = 1;; crashAt++) {
     let isDone = false;

@@ -15,6 +15,7 @@ import {
   stateOf,
 } from "../../storage/testing/fixtures.ts";
 import { append, differenceFrom, EMPTY, IDENTITY, openOn, PATH } from "./workload.ts";
+import { heavy } from "../support/heavy.ts";
 
 const RESERVE_BYTES = 200_000;
 
@@ -131,7 +132,7 @@ Deno.test("a reserve of another size, or half made, is made anew; without one, i
   }
 });
 
-Deno.test("a power cut at any operation of a store that runs out of room loses nothing", async () => {
+heavy.test("a power cut at any operation of a store that runs out of room loses nothing", async () => {
   for (let stopAt = 0; stopAt < 60; stopAt++) {
     const vfs = new MemoryVfs();
     const store = await openWithReserve(vfs);

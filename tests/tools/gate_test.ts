@@ -1,10 +1,9 @@
-import { existsSync } from "node:fs";
 import { assertArrayIncludes, assertEquals, assertStringIncludes } from "@std/assert";
-import { HEAVY_FILES } from "../gate/heavy_files.ts";
 import { checkJobs, testJobs } from "../gate/jobs.ts";
 import { causeOf, countOf } from "../gate/report.ts";
 import { Runner } from "../gate/runner.ts";
 import { DENO_PINNED, whyNoRuntimeTests } from "../gate/runtime_faults.ts";
+import { slowestOf, timingsOf } from "../gate/slowest.ts";
 import { CHECKOUT, read } from "../support/harness/checkout.ts";
 import { run } from "../../tools/run.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
@@ -73,14 +72,21 @@ Deno.test("each test file is in one job, and each check in one task", () => {
   );
 });
 
-Deno.test("only the task test leaves out the static checks and the heavy files, which exist", () => {
-  const heavy = [...HEAVY_FILES].sort();
-  assertEquals([...checkJobs(TEST), ...testJobs(heavy, TEST)], []);
-  for (const selection of [OK, SYSTEM]) {
-    const files = testJobs(heavy, selection).flatMap(({ env }) => env?.TEST_FILES?.split(","));
-    assertEquals(files.sort(), heavy);
-  }
-  assertEquals(heavy.filter((path) => !existsSync(CHECKOUT + path)), []);
+Deno.test("the task test leaves out the static checks", () => {
+  assertEquals(checkJobs(TEST), []);
+});
+
+Deno.test("the ten slowest tests are listed, without their steps", () => {
+  const output = [
+    ...Array.from({ length: 20 }, (_, n) => `quick ${n} ... ok (${500 + n}ms)`),
+    "  a step ... ok (2m0s)",
+    "with steps ... ok (2m5s)",
+    "wrong ... FAILED (3s)",
+    "left out ... ignored (9s)",
+  ].join("\n");
+  const lines = slowestOf(timingsOf("job", output))!.split("\n").map((line) => line.trim());
+  assertEquals(lines.slice(1, 4), ["125 s job: with steps", "3 s job: wrong", "1 s job: quick 19"]);
+  assertEquals([lines.length, slowestOf(timingsOf("job", "Checked 12 files"))], [11, null]);
 });
 
 /** Runs the sample tests as a job, and returns the last paragraph of the log. */
@@ -94,13 +100,17 @@ async function summary(selection: typeof TEST, requiresInstalled = false): Promi
   return last.split("\n\n").at(-1)!.split("\n");
 }
 
-Deno.test("each test runs in one of the two tasks, or is counted with its reason", async () => {
-  assertEquals(await summary(OK), await summary(TEST));
-  assertEquals(await summary(TEST), [
+Deno.test("each test runs in one of the tasks, or is counted with its reason", async () => {
+  const systemTests = [
     "1 skipped: needs more than Deno, run by deno task test:system",
     "1 skipped: slow, run by deno task test:system",
+  ];
+  assertEquals(await summary(TEST), [
+    "1 skipped: heavy, run by deno task ok",
+    ...systemTests,
     "1 passed, 1 failed",
   ]);
+  assertEquals(await summary(OK), [...systemTests, "2 passed, 1 failed"]);
   assertEquals(await summary(SYSTEM), [
     "2 skipped: no-such-program is not installed",
     "1 passed, 0 failed",
@@ -113,7 +123,7 @@ Deno.test("where programs are required, a test that lacks one fails", async () =
 
 /** Runs Deno in the checkout without the gate's choice of tests, and returns its output. */
 async function denoByHand(...args: string[]): Promise<string> {
-  const { SKIP_SYSTEM_TESTS: _, ...env } = Deno.env.toObject();
+  const { SKIP_SYSTEM_TESTS: _, SKIP_HEAVY_TESTS: __, ...env } = Deno.env.toObject();
   const options = { args, cwd: CHECKOUT, clearEnv: true, env: { ...env, NO_COLOR: "1" } };
   const { stdout } = await new Deno.Command(Deno.execPath(), options).output();
   return new TextDecoder().decode(stdout);
@@ -121,8 +131,8 @@ async function denoByHand(...args: string[]): Promise<string> {
 
 Deno.test("deno test -P skips the system tests, and the task test:only runs them", async () => {
   const file = "tests/tools/sample_tests.ts";
-  assertEquals(countOf(await denoByHand("test", "-P", "--no-check", file), false).passed, 1);
-  assertEquals(countOf(await denoByHand("task", "test:only", file), false).passed, 2);
+  assertEquals(countOf(await denoByHand("test", "-P", "--no-check", file), false).passed, 2);
+  assertEquals(countOf(await denoByHand("task", "test:only", file), false).passed, 3);
 });
 
 Deno.test("deno test -P has Deno KV, and runs long tests and Deno's faults only by name", async () => {

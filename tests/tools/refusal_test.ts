@@ -2,6 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import { run } from "../../tools/run.ts";
+import { heavy } from "../support/heavy.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
@@ -32,7 +33,7 @@ async function runTool(script: string, flag: string) {
 }
 
 for (const [task, script, ...wrong] of TOOLS) {
-  Deno.test(`deno task ${task} refuses flags that it cannot take, and begins nothing`, async () => {
+  heavy.test(`deno task ${task} refuses flags that it cannot take, and begins nothing`, async () => {
     for (const flag of ["--nonsense", ...wrong]) {
       const { code, out, lines } = await runTool(script, flag);
       assertEquals([code, out, lines.length], [2, "", 2], `${flag}: ${lines.join("; ")}`);
@@ -41,7 +42,7 @@ for (const [task, script, ...wrong] of TOOLS) {
     }
   });
 
-  Deno.test(`deno task ${task} has help`, async () => {
+  heavy.test(`deno task ${task} has help`, async () => {
     const { code, out, lines } = await runTool(script, "--help");
     assertEquals([code, lines.join("")], [0, ""]);
     assertEquals(out.includes("--"), true, out);

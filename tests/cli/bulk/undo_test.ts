@@ -10,6 +10,7 @@ import { historyOf, THIRD_RELEASE, withRelease } from "../../compat/release.ts";
 import { needs, slow } from "../../support/needs.ts";
 import { FakeSurroundings, raftkv, type Ran } from "../fake_surroundings.ts";
 import { type TestNode, withNode } from "../in_process_node.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** An old version of these keys and values takes 1,331 bytes, so the history has room for 751. */
 const SMALL = { "history-bytes-max": "1000000" };
@@ -50,7 +51,7 @@ async function forget({ kv }: TestNode): Promise<number> {
   return revision;
 }
 
-Deno.test("just below the limit, the undo of a deletion works after the compaction", () =>
+heavy.test("just below the limit, the undo of a deletion works after the compaction", () =>
   withNode(async (node) => {
     await fill(node.kv, BELOW);
     const deleted = await node.command("del --prefix a/");

@@ -10,6 +10,7 @@ import { Nodes } from "../../server/membership/joining_nodes.ts";
 import { withNode } from "../in_process_node.ts";
 import { type Breakage, BrokenRun, CLOSED, FULL } from "./broken_streams.ts";
 import { type Attempt, CASES } from "./cases.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const BREAKAGES: Readonly<Record<string, Breakage>> = {
   "stdout closed": { stdout: CLOSED },
@@ -19,7 +20,7 @@ const BREAKAGES: Readonly<Record<string, Breakage>> = {
 };
 
 /** A command of each kind. Every attempt starts a node, so the others are left to the slow tests. */
-const QUICK = ["put", "list", "lock", "sync", "health", "token create", "auth enable", "proxy"];
+const SAMPLE = ["put", "list", "lock", "sync", "health", "token create", "auth enable", "proxy"];
 
 Deno.test("every command has a case with broken streams", async () => {
   const leaves = walk(await loadCommands()).filter(({ command }) => !command.subcommands);
@@ -28,7 +29,7 @@ Deno.test("every command has a case with broken streams", async () => {
 });
 
 for (const [path, cases] of Object.entries(CASES)) {
-  (QUICK.includes(path) ? Deno : slow).test(
+  (SAMPLE.includes(path) ? heavy : slow).test(
     `${path} has a true exit code when its streams are broken`,
     async () => {
       for (const prepare of cases) {

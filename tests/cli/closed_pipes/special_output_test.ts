@@ -7,6 +7,7 @@ import { until } from "../../support/harness/until.ts";
 import { needs } from "../../support/needs.ts";
 import { withNode } from "../in_process_node.ts";
 import { BrokenRun, CLOSED, FULL } from "./broken_streams.ts";
+import { heavy } from "../../support/heavy.ts";
 
 for (const line of ["--help", "watch --initial", "lock nightly", "elect cron me"]) {
   Deno.test(`${line} ends quietly without a reader, and holds nothing`, () =>
@@ -18,7 +19,7 @@ for (const line of ["--help", "watch --initial", "lock nightly", "elect cron me"
     }));
 }
 
-Deno.test("a list reads no further page for a reader who has left", () =>
+heavy.test("a list reads no further page for a reader who has left", () =>
   withNode(async ({ env, command }) => {
     const stdin = Array.from({ length: 501 }, (_, at) => `{"key":"k${at}","value":1}\n`).join("");
     assertEquals((await command("import -", { stdin })).code, 0);

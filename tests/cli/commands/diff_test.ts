@@ -1,8 +1,9 @@
 import { assertEquals } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
 import { withNode } from "../in_process_node.ts";
+import { heavy } from "../../support/heavy.ts";
 
-Deno.test("diff prints the same lines for few and for many changes, in both directions", () =>
+heavy.test("diff prints the same lines for few and for many changes, in both directions", () =>
   withNode(async ({ kv, command }) => {
     await kv.put("a/changed", 1);
     await Promise.all(Array.from({ length: 500 }, (_, at) => kv.put(`a/new/kept/${at}`, at)));

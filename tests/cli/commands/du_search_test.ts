@@ -6,12 +6,13 @@ import { openRemote } from "../../support/harness/open_deno_kv.ts";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../fake_surroundings.ts";
 import { withNode } from "../in_process_node.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const linesOf = (text: string) => text.trimEnd().split("\n");
 /** Returns the last column of `du`, with its indentation. */
 const namesOf = (text: string) => linesOf(text).slice(1).map((line) => line.slice(24));
 
-Deno.test("du names the large folder of a full store, whose deletion makes it writable", () =>
+heavy.test("du names the large folder of a full store, whose deletion makes it writable", () =>
   withNode(async ({ command, kv }) => {
     await kv.txn().then(put("app/name", "shop"), put("conf/a", 1), put("conf/b", 2)).commit();
     const blob = new Uint8Array(900_000);
@@ -38,7 +39,7 @@ Deno.test("du names the large folder of a full store, whose deletion makes it wr
     assertEquals((await command("du")).stderr, "");
   }, { "quota-bytes": `${8 * 2 ** 20}` }));
 
-Deno.test("du and search list more than a page, the past, and keys that could mislead", () =>
+heavy.test("du and search list more than a page, the past, and keys that could mislead", () =>
   withNode(async ({ command, kv, env }) => {
     const numbers = Array.from({ length: 600 }, (_, at) => 100 + at);
     for (let at = 0; at < numbers.length; at += 50) {

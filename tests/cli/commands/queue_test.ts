@@ -9,6 +9,7 @@ import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { drain, failAll, listen } from "../../support/failed_messages.ts";
 import { type Given, raftkv, type Ran } from "../fake_surroundings.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** A database, and the command for its queue. */
 interface Scene {
@@ -167,7 +168,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   },
 };
 
-Deno.test("raftkv queue", async (test) => {
+heavy.test("raftkv queue", async (test) => {
   await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.closed, data: ":memory:" });
   const options = { endpoints: [url], token: site.root, timeoutMs: 60_000 };

@@ -8,6 +8,7 @@ import { rollbackLine } from "../../../cli/bulk/rollback_line.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { until } from "../../support/harness/until.ts";
 import { withNode } from "../in_process_node.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** Returns a time after all writes so far, and before the next. */
 async function timeBetween(kv: Kv): Promise<string> {
@@ -106,7 +107,7 @@ Deno.test("a rollback shows its changes, asks, and prints the line that undoes i
     assertEquals(await listed(), before);
   }));
 
-Deno.test("a large prefix is deleted in batches, and comes back by the printed line", () =>
+heavy.test("a large prefix is deleted in batches, and comes back by the printed line", () =>
   withNode(async ({ kv, command }) => {
     for (let batch = 0; batch < 33; batch++) {
       const puts = Array.from({ length: 128 }, (_, at) => put(`c/${batch}/${at}`, at));

@@ -8,6 +8,7 @@ import { Ports } from "../../support/harness/ports.ts";
 import { until } from "../../support/harness/until.ts";
 import { connect, resultOf } from "../../server/ws_client.ts";
 import { raftkv } from "../fake_surroundings.ts";
+import { heavy } from "../../support/heavy.ts";
 
 interface Report {
   readonly nodes: readonly string[];
@@ -21,7 +22,7 @@ function startThree(site: InProcessCluster, { numbers }: Ports) {
   return Promise.all(members.map((member) => site.start({ ...member, cluster, ...site.closed })));
 }
 
-Deno.test("top adds up all members, each once, and goes on without a leader", async () => {
+heavy.test("top adds up all members, each once, and goes on without a leader", async () => {
   using ports = new Ports();
   await using site = new InProcessCluster();
   const nodes = await startThree(site, ports);

@@ -18,6 +18,7 @@ import { task } from "../../process/raftkv.ts";
 import { until } from "../../support/harness/until.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { contentOf, fillWithSamples, SAMPLE_COUNT } from "../../client/denokv/samples.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const DAY_MS = 86_400_000;
 const WITH_TOKEN = { env: { DENO_KV_ACCESS_TOKEN: "theirs", RAFTKV_TOKEN: "ours" } };
@@ -114,7 +115,7 @@ Deno.test("a file moves in with its log, its expiry and a word on its queue, and
   );
 });
 
-Deno.test("an exported file keeps the expiry, and serves Deno.openKv for reads, checks and queues", async () => {
+heavy.test("an exported file keeps the expiry, and serves Deno.openKv for reads, checks and queues", async () => {
   await using here = await stage();
   await fillWithSamples(here.kv);
   await fillWithNumbers(here.kv);
@@ -137,7 +138,7 @@ Deno.test("an exported file keeps the expiry, and serves Deno.openKv for reads, 
   assertMatch(await here.raftkv(["import", second]), /^0 stored 912 keys .* skipped 1 expired key/);
 });
 
-Deno.test("a database moves to a server, and back with the permissions of the command", async () => {
+heavy.test("a database moves to a server, and back with the permissions of the command", async () => {
   await using here = await stage();
   await using there = await otherServer();
   await fillWithSamples(here.kv);

@@ -7,6 +7,7 @@ import { BadLine } from "../../../cli/failures.ts";
 import type { Format } from "../../../cli/sources/pair.ts";
 import { readCsv } from "../../../cli/sources/csv.ts";
 import { openInput } from "../../../cli/sources/input.ts";
+import { heavy } from "../../support/heavy.ts";
 
 type Content = string | Uint8Array<ArrayBuffer>;
 
@@ -241,7 +242,7 @@ Deno.test("text is decoded by its byte-order mark, and never by a guess", async 
   await refuses(latin, 2, "Byte 14 (0xEB) is not UTF-8");
 });
 
-Deno.test("a value of a megabyte is read in every format", async () => {
+heavy.test("a value of a megabyte is read in every format", async () => {
   const large = 'a\\"'.repeat(300_000);
   const value = JSON.stringify(large);
   const texts: readonly (readonly [string, Format])[] = [

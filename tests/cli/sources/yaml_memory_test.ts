@@ -2,13 +2,14 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { readYaml } from "../../../cli/sources/yaml.ts";
 import { YamlText } from "../../../cli/sources/yaml_documents.ts";
 import { MemoryBudget, TooComplex } from "../../../cli/sources/yaml_memory.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const ADVICE = "too much memory to read: split it, or convert it to JSON";
 
 /** A thousandth of the real budget, for a thousandth of the text. */
 const smallBudget = () => new MemoryBudget(1_120_000);
 
-Deno.test("YAML that would take too much memory is refused before it is parsed", () => {
+heavy.test("YAML that would take too much memory is refused before it is parsed", () => {
   // The parser would refuse it for its depth.
   assertThrows(() => readYaml(`a: ${"[".repeat(900_000)}`), TooComplex, ADVICE);
 });

@@ -1,5 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { syntaxFaultOf } from "../../../cli/sources/yaml_syntax.ts";
+import { heavy } from "../../support/heavy.ts";
 
 Deno.test("valid YAML has no fault, even if JSON could not hold it", () => {
   const texts = [
@@ -40,7 +41,7 @@ Deno.test("a conflict is a fault even if it parses as one text", () => {
   assertEquals(syntaxFaultOf("<<<<<<< HEAD\r\na\r\n=======\r\nb\r\n>>>>>>> main\r\n")?.line, 1);
 });
 
-Deno.test("YAML that is too complex to check has no fault", () => {
+heavy.test("YAML that is too complex to check has no fault", () => {
   const texts = ["[".repeat(900_000), "[".repeat(20_000), `${"- ".repeat(20_000)}1\n]`];
   for (const text of texts) assertEquals(syntaxFaultOf(text), null);
 });

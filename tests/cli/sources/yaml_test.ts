@@ -12,6 +12,7 @@ import { run } from "../../../tools/run.ts";
 import { MAIN } from "../../support/harness/served_node.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { withNode } from "../in_process_node.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const read = (text: string) => readYaml(text).map(({ key, value }) => `${key}=${value.json}`);
 
@@ -35,7 +36,7 @@ Deno.test("YAML keeps the digits of numbers, and the text of names and words", (
   for (const [text, pairs] of Object.entries(cases)) assertEquals(read(text), pairs);
 });
 
-Deno.test("YAML that JSON would change is refused with its line, and without its value", () => {
+heavy.test("YAML that JSON would change is refused with its line, and without its value", () => {
   const levels = Array.from(
     { length: 30 },
     (_, at) => `k${at + 1}: &a${at + 1} [*a${at}, *a${at}]`,
@@ -78,7 +79,7 @@ Deno.test("a file's name chooses YAML only if no other format is detected", () =
     assertEquals(values, [1, "3", "four", { port: 5432 }]);
   }));
 
-Deno.test("the parser of YAML needs no variable, and prints nothing for one", async () => {
+heavy.test("the parser of YAML needs no variable, and prints nothing for one", async () => {
   using files = new TemporaryDirectory();
   const line = [
     MAIN,

@@ -3,6 +3,7 @@
 import { assert, assertEquals, assertLess, assertRejects } from "@std/assert";
 import { type Client, KvError } from "@raftkv/client";
 import { FakeNetwork, TRANSPORTS } from "../fake_network.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** Repeats a write with a short time limit, and returns the time of its first success. */
 async function firstSuccessMs({ time }: FakeNetwork, kv: Client): Promise<number> {
@@ -173,7 +174,7 @@ for (const proxy of ["refuses", "swallows"] as const) {
   });
 }
 
-Deno.test("clients whose sockets are refused do not all dial again at the same time", async () => {
+heavy.test("clients whose sockets are refused do not all dial again at the same time", async () => {
   const lastDials = new Set<number>();
   for (const chance of [0, 0.5, 0.9]) {
     const network = new FakeNetwork(1);

@@ -2,6 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { connect, KvError, type SocketLike, type WatchEvent } from "@raftkv/client";
 import { FakeCluster } from "../fake_cluster.ts";
 import { VirtualTime } from "../virtual_time.ts";
+import { heavy } from "../../support/heavy.ts";
 
 type Message = Record<string, unknown>;
 
@@ -115,7 +116,7 @@ Deno.test("where no socket comes about, HTTP serves", async () => {
   await kv.close();
 });
 
-Deno.test("a consumer that is slow misses nothing, and costs no more than a bounded queue", async () => {
+heavy.test("a consumer that is slow misses nothing, and costs no more than a bounded queue", async () => {
   const COUNT = 5_000;
   let opened = 0;
   let canceled = 0;

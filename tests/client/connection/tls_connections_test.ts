@@ -6,6 +6,7 @@ import { clientTransport } from "../../../cli/connect/client_transport.ts";
 import { Program } from "../../support/harness/program.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** Passes connections on to a node, like a firewall that can forget them. */
 class Firewall implements Disposable {
@@ -79,7 +80,7 @@ const TRUSTING_PROGRAM = `
   await new Response(Deno.stdin.readable).text();
   console.log((await until("a response", () => kv.get("a", { timeoutMs: 1_000 }))).value);`;
 
-Deno.test("a client with the runtime's CAs replaces a connection that has become silent", async () => {
+heavy.test("a client with the runtime's CAs replaces a connection that has become silent", async () => {
   await using site = new InProcessCluster();
   using firewall = new Firewall(await site.start({ ...site.tls, data: ":memory:" }));
   const written = Promise.withResolvers<string>();

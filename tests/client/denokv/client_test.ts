@@ -12,10 +12,11 @@ import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts
 import { compareDatabases, KEY_PART } from "../../server/kv_connect/differential.ts";
 import { openRemote } from "../../support/harness/open_deno_kv.ts";
 import { contentOf, fillWithSamples } from "./samples.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 
-Deno.test("random operations get the answers and cursors of the local database", async () => {
+heavy.test("random operations get the answers and cursors of the local database", async () => {
   for (const seed of [1, 2]) {
     using reference = await Deno.openKv(":memory:");
     await using subject = await RaftKV.openKv(PATIENT);
@@ -107,7 +108,7 @@ Deno.test("values have up to 1 MiB", async () => {
   assertEquals((await kv.get<Uint8Array>(["large"])).value?.length, 2 ** 20);
 });
 
-Deno.test("deletePrefix deletes any number of keys, but one write at most 4,096", async () => {
+heavy.test("deletePrefix deletes any number of keys, but one write at most 4,096", async () => {
   await using kv = await RaftKV.openKv(PATIENT);
   for (let batch = 0; batch < 5; batch++) {
     const write = kv.atomic().set(["a"], 0).set(["ab", 1], 0);

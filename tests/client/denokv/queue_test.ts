@@ -6,6 +6,7 @@ import { RaftKV } from "@raftkv/embed";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { until } from "../../support/harness/until.ts";
 import { VirtualTime } from "../virtual_time.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 const QUIET = { onError: () => {} };
@@ -288,7 +289,7 @@ Deno.test("messages of the greatest size pass with all their copies, and wrong o
   assertEquals([(await kv.queueStats()).failed, await kv.count({ prefix: ["dead"] })], [7, 10]);
 });
 
-Deno.test("a backlog that fills the store is still consumed", async () => {
+heavy.test("a backlog that fills the store is still consumed", async () => {
   await using kv = await RaftKV.openKv({ ...PATIENT, settings: { "quota-bytes": 2 ** 24 } });
   let sent = 0;
   const full = await assertRejects(async () => {
@@ -301,7 +302,7 @@ Deno.test("a backlog that fills the store is still consumed", async () => {
   assertEquals(seen.size, sent);
 });
 
-Deno.test("a handler that keeps failing on a full store is logged rarely", async () => {
+heavy.test("a handler that keeps failing on a full store is logged rarely", async () => {
   await using kv = await RaftKV.openKv({ ...PATIENT, settings: { "quota-bytes": 2 ** 24 } });
   await assertRejects(async () => {
     for (;;) await kv.enqueue(new Uint8Array(120_000));

@@ -5,6 +5,7 @@ import { connect, type Fetch, KvError } from "@raftkv/client";
 import { pcg32, type Random } from "../../../core/random.ts";
 import { type Arrival, failure, FakeCluster, type Fault } from "../fake_cluster.ts";
 import { VirtualTime } from "../virtual_time.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const SEEDS = 60;
 const WRITES = 100;
@@ -69,7 +70,7 @@ async function write(seed: number): Promise<{ cluster: FakeCluster; told: Map<st
   return { cluster, told };
 }
 
-Deno.test("in any weather, callers are told the truth about their writes", async () => {
+heavy.test("in any weather, callers are told the truth about their writes", async () => {
   const seen = new Map<string, number>();
   for (let seed = 1; seed <= SEEDS; seed += 1) {
     const { cluster, told } = await write(seed);

@@ -73,7 +73,7 @@ export function pathIn(tree: Tree, today: string): string {
   return tree.keys().find((path) => movedPath(path) === today) ?? today;
 }
 
-/** Whether a file of a release differs from today's in nothing but the listed paths and names. */
+/** Whether a file of a release differs from today's only in the listed paths and names, and in `heavy`. */
 export function isUnchanged(
   path: string,
   { release, today }: { readonly release: Tree; readonly today: Tree },
@@ -85,9 +85,12 @@ export function isUnchanged(
   return normalize(path, before) === normalize(moved, now);
 }
 
-/** Gives each relative path and each class in a module one spelling. */
+/** Gives each relative path, each class and each declaration of a test in a module one spelling. */
 function normalize(path: string, text: string): string {
   return text
+    // The gate runs a heavy test like any other.
+    .replace(/^import \{ heavy \} from "[./\w]+";\n/m, "")
+    .replace(/\bheavy(?=\.test\(| : slow)/g, "Deno")
     .replace(/"(\.\.?\/[^"\n]*)"/g, (_, target) => `"${movedPath(join(dirname(path), target))}"`)
     .replace(/\w+/g, (word) => OLD_NAMES.get(word) ?? word)
     // After a new path or name, the formatter may wrap or sort an import, and wrap parameters.

@@ -81,6 +81,18 @@ new InProcessCluster("a b");`;
   assertEquals(extentWith(test.replace("a b", "a  b")), "all");
 });
 
+Deno.test("the gate repeats no old test because it is now declared heavy", () => {
+  const path = "tests/cli/a_test.ts";
+  const release = { commit: RELEASES.at(-1)!, tree: new Map([[path, 'Deno.test("a", run);']]) };
+  const extentWith = (test: string) => {
+    const text = `import { heavy } from "../support/heavy.ts";\n${test}`;
+    return unlessCoveredBy(new Map([[path, text]]))({ path, sources: [path] }, release);
+  };
+  assertEquals(extentWith('heavy.test("a", run);'), "none");
+  assertEquals(extentWith('heavy.test("a", other);'), "all");
+  assertEquals(extentWith('slow.test("a", run);'), "all");
+});
+
 Deno.test("a difference must name a selected file of one of the releases", () => {
   const check = (field: string, file: string) =>
     checkListedFiles(

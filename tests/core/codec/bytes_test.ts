@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { ByteReader, bytesOf, ByteWriter, DecodeError, toBinaryString } from "@raftkv/core/codec";
 import { readUtf8, utf8SizeBytes, writeUtf8 } from "../../../core/codec/utf8.ts";
+import { heavy } from "../../support/heavy.ts";
 
 Deno.test("a varint around every power of two comes back, in the fewest bytes", () => {
   for (let power = 0; power <= 53; power++) {
@@ -95,7 +96,7 @@ Deno.test("UTF-8 of each code point is what the platform writes, and comes back"
   }
 });
 
-Deno.test("UTF-8 is refused exactly where the platform refuses it", () => {
+heavy.test("UTF-8 is refused exactly where the platform refuses it", () => {
   const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
   const edges = [0x00, 0x7f, 0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbf, 0xc0, 0xc1, 0xc2, 0xdf];
   edges.push(0xe0, 0xe1, 0xed, 0xee, 0xef, 0xf0, 0xf1, 0xf4, 0xf5, 0xf8, 0xff);

@@ -3,6 +3,7 @@ import { ByteWriter, decodeMessage, encodeMessage, writeEntry } from "@raftkv/co
 import type { Entry, LogIndex, Message, Term } from "@raftkv/core/raft";
 import { pcg32 } from "../../../core/random.ts";
 import { Draw, drawMessage, MAKERS } from "./random_message.ts";
+import { heavy } from "../../support/heavy.ts";
 
 Deno.test("every message is decoded as it was encoded", () => {
   const draw = new Draw(pcg32(1));
@@ -14,7 +15,7 @@ Deno.test("every message is decoded as it was encoded", () => {
   }
 });
 
-Deno.test("a message cut short anywhere, or lengthened, is malformed", () => {
+heavy.test("a message cut short anywhere, or lengthened, is malformed", () => {
   const draw = new Draw(pcg32(2));
   for (const make of Object.values(MAKERS)) {
     for (let i = 0; i < 20; i++) {
@@ -29,7 +30,7 @@ Deno.test("a message cut short anywhere, or lengthened, is malformed", () => {
   }
 });
 
-Deno.test("random bytes after a valid header never make the decoder throw", () => {
+heavy.test("random bytes after a valid header never make the decoder throw", () => {
   const draw = new Draw(pcg32(3));
   for (let i = 0; i < 30_000; i++) {
     const bytes = draw.bytes(80);
@@ -38,7 +39,7 @@ Deno.test("random bytes after a valid header never make the decoder throw", () =
   }
 });
 
-Deno.test("a decoded message has one encoding only", () => {
+heavy.test("a decoded message has one encoding only", () => {
   const draw = new Draw(pcg32(4));
   let accepted = 0;
   for (let i = 0; i < 30_000; i++) {

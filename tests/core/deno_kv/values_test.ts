@@ -7,6 +7,7 @@ import { ENCODING } from "@raftkv/core/kv-connect";
 import fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { deserialize, serialize, Serializer } from "node:v8";
+import { heavy } from "../../support/heavy.ts";
 
 /** Serializes as Deno KV does. `serialize` has Node's form of typed arrays. */
 function v8Of(value: unknown): Uint8Array {
@@ -126,7 +127,7 @@ Deno.test("an object that is wider than its line is broken, and numbers fill the
   );
 });
 
-Deno.test("V8 reads back exactly the value that it wrote, after it is printed and parsed", () => {
+heavy.test("V8 reads back exactly the value that it wrote, after it is printed and parsed", () => {
   const columns = fc.constantFrom({}, { columns: 20 });
   const serializer = fc.constantFrom(v8Of, serialize);
   fc.assert(

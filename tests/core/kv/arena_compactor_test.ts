@@ -7,10 +7,11 @@ import { RecordTable } from "../../../core/kv/mvcc/record_table.ts";
 import type { StoredRecord } from "../../../core/kv/records/stored_record.ts";
 import { pcg32 } from "../../../core/random.ts";
 import { bytesOfText } from "./apply.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const KEYS = 20_000;
 
-Deno.test("mostly empty blocks are compacted, and all records remain", () => {
+heavy.test("mostly empty blocks are compacted, and all records remain", () => {
   const store = new Overwritten();
   for (let i = 0; i < 8 * KEYS; i++) store.overwrite();
   const { arena } = store;
@@ -19,7 +20,7 @@ Deno.test("mostly empty blocks are compacted, and all records remain", () => {
   store.assertWhole();
 });
 
-Deno.test("a block with few records is compacted, although most of the memory is in use", () => {
+heavy.test("a block with few records is compacted, although most of the memory is in use", () => {
   const store = new Overwritten({ keys: 4_000, revisionsKept: 40_000 });
   for (let i = 0; i < 100_000; i++) store.overwrite();
   const { arena } = store;
@@ -27,7 +28,7 @@ Deno.test("a block with few records is compacted, although most of the memory is
   store.assertWhole();
 });
 
-Deno.test("a view taken before records were moved shows all of them", () => {
+heavy.test("a view taken before records were moved shows all of them", () => {
   const store = new Overwritten();
   for (let i = 0; i < 3 * KEYS; i++) store.overwrite();
   const [records, history] = [store.records.view(), store.history.view()];

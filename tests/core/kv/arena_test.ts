@@ -2,6 +2,7 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import { InvariantViolation } from "../../../core/assert.ts";
 import { type Address, Arena, type ArenaReader, offsetOf } from "../../../core/kv/records/arena.ts";
 import { pcg32, type Random } from "../../../core/random.ts";
+import { heavy } from "../../support/heavy.ts";
 
 Deno.test("bytes stay as they were written, in memory that follows what counts", () => {
   const random = pcg32(1);
@@ -23,7 +24,7 @@ Deno.test("bytes stay as they were written, in memory that follows what counts",
   assert(arena.capacityBytes <= 1_048_576);
 });
 
-Deno.test("a view still reads its records after they are freed and their memory is reused", () => {
+heavy.test("a view still reads its records after they are freed and their memory is reused", () => {
   const random = pcg32(2);
   const arena = new Arena();
   const seen: { readonly view: ArenaReader; readonly held: readonly Written[] }[] = [];
@@ -40,7 +41,7 @@ Deno.test("a view still reads its records after they are freed and their memory 
   for (const one of lasting) assertHeld(arena, one);
 });
 
-Deno.test("memory that no view can read is used again", () => {
+heavy.test("memory that no view can read is used again", () => {
   const random = pcg32(3);
   const arena = new Arena();
   const held = Array.from({ length: 40_000 }, () => write(arena, random));

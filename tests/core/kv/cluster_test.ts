@@ -8,6 +8,7 @@ import {
 } from "@raftkv/core/kv";
 import { Cluster } from "@raftkv/sim";
 import { keyOf, put } from "./apply.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** A cluster of stores that keep ten minutes of the past. */
 function clusterOf(seed: number) {
@@ -31,7 +32,7 @@ function clusterOf(seed: number) {
   return { cluster, machines, ask };
 }
 
-Deno.test("the leader compacts the history, equally on all nodes", () => {
+heavy.test("the leader compacts the history, equally on all nodes", () => {
   const { cluster, machines, ask } = clusterOf(11);
   for (let minute = 0; minute < 15; minute++) {
     ask({ kind: "commit", operations: [put("a", `${minute}`)] });
@@ -61,7 +62,7 @@ Deno.test("a node that was down during a compaction applies it from the log", ()
   assertEquals([machine.compactRevision, machine.pastSize], [6, 0]);
 });
 
-Deno.test("a lease outlives its leaders, ends within its time and theirs, and ends everywhere", () => {
+heavy.test("a lease outlives its leaders, ends within its time and theirs, and ends everywhere", () => {
   for (let seed = 20; seed < 25; seed++) {
     const { cluster, machines, ask } = clusterOf(seed);
     const granted = ask({ kind: "lease_grant", lease: 0, ttlMs: 20_000 });

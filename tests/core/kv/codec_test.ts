@@ -16,8 +16,9 @@ import {
 import { pcg32 } from "../../../core/random.ts";
 import { Draw } from "../codec/random_message.ts";
 import { del, put } from "./apply.ts";
+import { heavy } from "../../support/heavy.ts";
 
-Deno.test("a command comes back from its bytes, and not from fewer or more", () => {
+heavy.test("a command comes back from its bytes, and not from fewer or more", () => {
   const draw = new Draw(pcg32(21));
   for (let i = 0; i < 300; i++) {
     const command = drawCommand(draw);
@@ -37,7 +38,7 @@ Deno.test("an answer comes back from its bytes, and not from fewer or more", () 
   }
 });
 
-Deno.test("whatever the bytes, a command or an answer decodes, or throws a DecodeError", () => {
+heavy.test("whatever the bytes, a command or an answer decodes, or throws a DecodeError", () => {
   const draw = new Draw(pcg32(23));
   for (let i = 0; i < 20_000; i++) {
     for (const decode of [decodeCommand, decodeResult]) {

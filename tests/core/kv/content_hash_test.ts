@@ -4,6 +4,7 @@ import { KvStateMachine } from "@raftkv/core/kv";
 import { HISTORY } from "../../../core/kv/mvcc/event_history.ts";
 import type { KvState } from "../../../core/kv/state.ts";
 import { del, keyOf, Log, put, restored, snapshotBytes } from "./apply.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const hashOf = (machine: KvStateMachine) => finishSteps(machine.hashContents());
 
@@ -33,7 +34,7 @@ Deno.test("a store from a snapshot has the hash of its source, in another layout
   assertEquals(hashOf(restored(snapshotBytes(machine))), hashOf(machine));
 });
 
-Deno.test("the sweep of compacted history does not change the hash", () => {
+heavy.test("the sweep of compacted history does not change the hash", () => {
   const { machine, log } = sample(10_000);
   log.apply(machine, { kind: "compact", revision: machine.revision });
   assert(machine.pastSize > 0);

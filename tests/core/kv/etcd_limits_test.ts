@@ -16,6 +16,7 @@ import {
 import { slow } from "../../support/needs.ts";
 import { Subject } from "./at_the_limits.ts";
 import { grant, only, put, range, txn, under } from "./etcd_commands.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** A limit, and the command that uses `size` of it. */
 type Limit = readonly [number, (store: Subject, size: number) => Command];
@@ -98,7 +99,7 @@ for (const [limits, runner] of [[QUICK, Deno], [SLOW, slow]] as const) {
   }
 }
 
-Deno.test("a write may not read, sort, compare or copy without bounds", () => {
+heavy.test("a write may not read, sort, compare or copy without bounds", () => {
   const store = new Subject(STATE_VERSIONS.etcd);
   store.apply(txn(fill(store, 2_000)));
   const large = times(32, (at) => put(`large/${at}`, "v".repeat(1_100_000)));

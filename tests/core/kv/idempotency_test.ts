@@ -9,6 +9,7 @@ import {
   type TxnCommand,
 } from "@raftkv/core/kv";
 import { keyOf, Log, put, restored, snapshotBytes } from "./apply.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const DAY_MS = 86_400_000;
 const REUSED: CommandResult = { kind: "refused", reason: "idempotency_key_reused" };
@@ -109,7 +110,7 @@ for (const { name, via } of WAYS) {
     assertEquals(isReplay(log.apply(machine, increment("key"))), true);
   });
 
-  Deno.test(`the last 65,536 keys are remembered, the oldest goes first, ${name}`, () => {
+  heavy.test(`the last 65,536 keys are remembered, the oldest goes first, ${name}`, () => {
     const log = new Log();
     let machine = new KvStateMachine();
     const max = LIMITS.idempotencyKeysMax;

@@ -11,14 +11,15 @@ import {
   Subject,
   testEachLimit,
 } from "./at_the_limits.ts";
+import { heavy } from "../../support/heavy.ts";
 
 testEachLimit(STATE_VERSIONS.latest);
 
-Deno.test("a state is restored whichever limits it combines", () => {
+heavy.test("a state is restored whichever limits it combines", () => {
   checkCombinedLimits({ seed: 1, numRuns: 6 });
 });
 
-Deno.test("a frame has at most one large reply of a session", () => {
+heavy.test("a frame has at most one large reply of a session", () => {
   const store = new Subject(STATE_VERSIONS.latest);
   cacheLargestReplies(store, 3);
   assertLess(store.restart(), FRAME_BYTES + REPLY_BYTES_MAX);

@@ -15,6 +15,7 @@ import { someBranches } from "./arbitrary_commit.ts";
 import type { Measured } from "./measure_memory.ts";
 import { usedBytesOf } from "./sizes.ts";
 import { HEAP_MEASURING_FLAGS } from "../../support/heap.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const VERSION_3: Command = { kind: "set_version", version: 3 };
 const quotaOf = (bytes: number): Command => ({ kind: "set_quotas", quotas: [{ id: "n1", bytes }] });
@@ -30,7 +31,7 @@ function storeAfter(...commands: Command[]): [KvStateMachine, Log] {
   return [machine, log];
 }
 
-Deno.test("every part counts at least its real memory, and at most twice as much", async () => {
+heavy.test("every part counts at least its real memory, and at most twice as much", async () => {
   const args = [
     "run",
     "--quiet",
@@ -50,7 +51,7 @@ Deno.test("every part counts at least its real memory, and at most twice as much
   }
 });
 
-Deno.test("a store that is restored after every entry counts, evicts and answers like one that is not", () => {
+heavy.test("a store that is restored after every entry counts, evicts and answers like one that is not", () => {
   const once = fc.oneof(
     fc.record({
       session: fc.integer({ min: 1, max: 2 }),

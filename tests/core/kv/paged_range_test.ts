@@ -12,6 +12,7 @@ import {
 import fc from "fast-check";
 import { Log } from "./apply.ts";
 import { put, range, txn, under } from "./etcd_commands.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const KEYS = 2_500;
 
@@ -29,7 +30,7 @@ function filled(): EtcdReader {
   return machine.view();
 }
 
-Deno.test("pages hold the same records, with any order, limit, filter and revision", () => {
+heavy.test("pages hold the same records, with any order, limit, filter and revision", () => {
   const reader = filled();
   const filter = { modMin: 10, modMax: 22, createMin: 0, createMax: Infinity };
   const fields = fc.record<Partial<EtcdRange>>({

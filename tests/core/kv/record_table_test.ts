@@ -5,6 +5,7 @@ import { Arena } from "../../../core/kv/records/arena.ts";
 import { pcg32, type Random } from "../../../core/random.ts";
 import type { BytesPerKey } from "./measure_heap.ts";
 import { HEAP_MEASURING_FLAGS } from "../../support/heap.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const KEYS = 2_000;
 /** Keys of which some begin others, with the smallest and the largest byte. */
@@ -40,7 +41,7 @@ function assertSame(reader: RecordReader, model: ReadonlyMap<Key, number>, rando
   }
 }
 
-Deno.test("the table and its views answer as sorted lists do, through growth and decline", () => {
+heavy.test("the table and its views answer as sorted lists do, through growth and decline", () => {
   const random = pcg32(1);
   const table = new RecordTable(new Arena());
   const model = new Map<Key, number>();
@@ -85,7 +86,7 @@ Deno.test("a page that joins the one before it leaves that page as a view has it
   }
 });
 
-Deno.test("the heap of a store grows by a few bytes for each key, in whatever order they come", async () => {
+heavy.test("the heap of a store grows by a few bytes for each key, in whatever order they come", async () => {
   const script = import.meta.resolve("./measure_heap.ts");
   const args = ["run", "--quiet", HEAP_MEASURING_FLAGS, script];
   const { stdout } = await new Deno.Command(Deno.execPath(), { args, stderr: "inherit" }).output();

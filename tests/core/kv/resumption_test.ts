@@ -18,6 +18,7 @@ import {
   DELETED_RANGES_MAX,
 } from "../../../core/kv/mvcc/compacted_deletions.ts";
 import { del, Log, put, restored, snapshotBytes } from "./apply.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const BOTH = ["put", "delete"] as const;
 
@@ -81,7 +82,7 @@ const ANY_WRITES = fc.array(
   { minLength: 1, maxLength: 14, size: "max" },
 );
 
-Deno.test("a watch resumes if and only if it has no compacted event after its first revision", () => {
+heavy.test("a watch resumes if and only if it has no compacted event after its first revision", () => {
   fc.assert(
     fc.property(ANY_WRITES, fc.nat(), fc.nat(28), (writes, compactAt, unsweptFrom) => {
       const store = new Store();

@@ -4,6 +4,7 @@ import { encodeCommand, KEY_FIRST, keyFromBytes, KvStateMachine } from "@raftkv/
 import { pcg32 } from "../../../core/random.ts";
 import { Draw } from "../codec/random_message.ts";
 import { bytesOfText, del, joined, keyOf, Log, put, restored, snapshotBytes } from "./apply.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const EVERYTHING = { start: KEY_FIRST, end: null, limit: 100_000, bytesMax: 1e9 };
 
@@ -73,7 +74,7 @@ Deno.test("a frame of small records has the one buffer that it was begun with", 
   for (const { buffer } of slices) assert(buffer.byteLength < 70_000, `${buffer.byteLength}`);
 });
 
-Deno.test("a snapshot may arrive in slices of any size", () => {
+heavy.test("a snapshot may arrive in slices of any size", () => {
   const { machine } = busyMachine(4);
   const bytes = snapshotBytes(machine);
   for (const size of [1, 2, 3, 7, 1_000, 65_535, 65_536, 1_048_576]) {

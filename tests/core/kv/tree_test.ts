@@ -2,6 +2,7 @@ import { assert, assertEquals, assertStrictEquals } from "@std/assert";
 import { type Key, KEY_FIRST, keyFromBytes } from "@raftkv/core/kv";
 import { Tree, type TreeReader } from "../../../core/kv/records/tree.ts";
 import { pcg32, type Random } from "../../../core/random.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** A model of the tree: a list of pairs, sorted anew for each call. */
 class Twin {
@@ -12,7 +13,7 @@ class Twin {
   }
 }
 
-Deno.test("a tree answers as a sorted list does, through growth and decline", () => {
+heavy.test("a tree answers as a sorted list does, through growth and decline", () => {
   for (const keys of [5, 100, 3_000]) {
     const random = pcg32(keys);
     const tree = new Tree<number>();
@@ -85,7 +86,7 @@ Deno.test("a tree that has shrunk is searched like a small one", () => {
   }
 });
 
-Deno.test("a key that was read is written where it is by then", () => {
+heavy.test("a key that was read is written where it is by then", () => {
   const random = pcg32(11);
   const tree = new Tree<number>();
   const twin = new Twin();

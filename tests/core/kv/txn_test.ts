@@ -18,6 +18,7 @@ import { emptyState } from "../../../core/kv/state.ts";
 import { ModelStore } from "../../../sim/history/model_store.ts";
 import { bytesOfText, del, keyOf, Log, put, restored, snapshotBytes } from "./apply.ts";
 import { someBranches } from "./arbitrary_commit.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const EVERYTHING = { start: KEY_FIRST, end: null };
 
@@ -33,7 +34,7 @@ function apply(machine: KvStateMachine, log: Log, branches: TxnRequest) {
   return log.apply(machine, { kind: "commit", ...branches });
 }
 
-Deno.test("any commit does what it does to a plain map, or leaves no trace", () => {
+heavy.test("any commit does what it does to a plain map, or leaves no trace", () => {
   fc.assert(
     fc.property(fc.array(someBranches, { minLength: 1, maxLength: 25 }), (commits) => {
       const model = new ModelStore();

@@ -3,6 +3,7 @@ import type { Entry, LogIndex, StoredEntry, Term } from "@raftkv/core/raft";
 import { entrySizeBytes } from "@raftkv/core/raft";
 import fc from "fast-check";
 import { bufferUseOf, EntryList } from "../../../core/raft/entry_list.ts";
+import { heavy } from "../../support/heavy.ts";
 
 function entryAt(index: number, payload = new Uint8Array(index % 7).fill(index)): Entry {
   const term = 1 + Math.floor(index / 100) as Term;
@@ -17,7 +18,7 @@ function entryAt(index: number, payload = new Uint8Array(index % 7).fill(index))
   return index % 3 === 0 ? entry : { ...entry, proposal };
 }
 
-Deno.test("a list of entries has what an array has, however many are added and deleted at either end", () => {
+heavy.test("a list of entries has what an array has, however many are added and deleted at either end", () => {
   const someStep = fc.record({
     added: fc.nat(2_000),
     truncated: fc.oneof(fc.constant(0), fc.nat(1_500)),

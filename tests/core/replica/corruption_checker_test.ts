@@ -6,6 +6,7 @@ import { Cluster } from "@raftkv/sim";
 import { JournalMachine, line } from "../../support/journal_machine.ts";
 import { append, heartbeat, snapshot } from "../../support/harness/raft_messages.ts";
 import { ReplicaHarness } from "../../support/replica_harness.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** A machine that hears one word wrong. */
 class HardOfHearing extends JournalMachine {
@@ -47,7 +48,7 @@ function say(cluster: Cluster<number>, text: string): void {
 const haltedIn = (cluster: Cluster<number>): string[] => cluster.halted.map(({ id }) => id).sort();
 
 // [H-1]
-Deno.test("the one replica with another state stops, whichever it is, and the others go on", () => {
+heavy.test("the one replica with another state stops, whichever it is, and the others go on", () => {
   for (let seed = 1; seed <= 12; seed++) {
     for (const bad of [0, 1, 2]) {
       const cluster = clusterWith({ bad: [bad], seed });

@@ -11,6 +11,7 @@ import { ask } from "../../deploy/ask.ts";
 import { shell } from "../../deploy/namespaces.ts";
 import { needs } from "../../support/needs.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const DAY_MS = 86_400_000;
 const MEMBER = { isServer: true, isClient: true, url: "https://localhost:8001" };
@@ -101,7 +102,7 @@ Deno.test("names match as in a handshake, and dates count for the whole chain", 
   assertMatch(chain.faultFor(MEMBER, nowMs - 2 * DAY_MS)!, /^The certificate is not valid before/);
 });
 
-Deno.test("a node starts with as many CAs as a handshake can carry, and not with a reversed chain", async () => {
+heavy.test("a node starts with as many CAs as a handshake can carry, and not with a reversed chain", async () => {
   await using site = new InProcessCluster();
   const ca = `${site.read("ca.crt")}\n`;
   const count = Math.floor((4 / 3 * 65_536 - site.read("n1.crt").length - 1) / ca.length);

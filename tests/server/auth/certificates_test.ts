@@ -6,10 +6,11 @@ import { issue } from "../../../cli/commands/certs/x509.ts";
 import { GrpcClient } from "../../support/harness/grpc_client.ts";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const statusOf = (call: Promise<unknown>) => call.then(() => "ok", ({ message }) => message);
 
-Deno.test("a bound certificate has its roles on every interface, until it is revoked", async () => {
+heavy.test("a bound certificate has its roles on every interface, until it is revoked", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ ...site.tls, ...site.closed });
   const tls = site.certificates("client");

@@ -10,6 +10,7 @@ import { MAIN, type ServedNode } from "../../support/harness/served_node.ts";
 import { until } from "../../support/harness/until.ts";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { needs } from "../../support/needs.ts";
+import { heavy } from "../../support/heavy.ts";
 
 function membersOn({ numbers }: Ports) {
   const members = numbers.slice(0, 3).map((port, at) => ({
@@ -20,7 +21,7 @@ function membersOn({ numbers }: Ports) {
   return members.map((member) => ({ ...member, cluster }));
 }
 
-Deno.test("every node knows a token, and its revocation, as soon as that is acknowledged", async () => {
+heavy.test("every node knows a token, and its revocation, as soon as that is acknowledged", async () => {
   using ports = new Ports();
   await using site = new InProcessCluster();
   // The root token of one member closes all.
@@ -50,7 +51,7 @@ Deno.test("every node knows a token, and its revocation, as soon as that is ackn
   }
 });
 
-Deno.test("a node that restarts without a leader does not show its snapshot from before the tokens", async () => {
+heavy.test("a node that restarts without a leader does not show its snapshot from before the tokens", async () => {
   using ports = new Ports();
   await using site = new InProcessCluster();
   const members = membersOn(ports);
@@ -75,7 +76,7 @@ Deno.test("a node that restarts without a leader does not show its snapshot from
   assertEquals(await stale(), 401);
 });
 
-Deno.test("a node joins a closed cluster by its secret, and by nothing else", async () => {
+heavy.test("a node joins a closed cluster by its secret, and by nothing else", async () => {
   await using site = new InProcessCluster();
   const tls = { ...site.tls, "tls-mode": "mutual" };
   const first = await site.start({ ...tls, ...site.closed });

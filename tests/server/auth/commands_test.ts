@@ -8,6 +8,7 @@ import { raftkv } from "../../cli/fake_surroundings.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** A prompt with variables. */
 class Shell {
@@ -25,7 +26,7 @@ class Shell {
   }
 }
 
-Deno.test("one line closes a cluster, and its backup is closed by the same tokens", async () => {
+heavy.test("one line closes a cluster, and its backup is closed by the same tokens", async () => {
   await using site = new InProcessCluster();
   const shell = new Shell();
   shell.env.RAFTKV_ENDPOINTS = (await site.start()).url;

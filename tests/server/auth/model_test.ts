@@ -15,6 +15,7 @@ import {
   type TxnRequest,
 } from "@raftkv/core/kv";
 import { AuthTable } from "../../../core/kv/auth/auth_table.ts";
+import { heavy } from "../../support/heavy.ts";
 
 function textsOf(letters: string, lengthMax: number): readonly Key[] {
   if (lengthMax === 0) return ["" as Key];
@@ -181,7 +182,7 @@ class World {
   }
 }
 
-Deno.test("a million random requests are decided as the model says", () => {
+heavy.test("a million random requests are decided as the model says", () => {
   const random = pcg32(1);
   let granted = 0;
   for (let worlds = 0; worlds < 10_000; worlds++) {

@@ -10,6 +10,7 @@ import { until } from "../../support/harness/until.ts";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { needs } from "../../support/needs.ts";
 import { sampleRequest } from "../sample_requests.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** Sends a valid request about the key `secret`; returns the status, and the body of a failure. */
 async function ask(url: string, route: Route, token?: string): Promise<string> {
@@ -38,7 +39,7 @@ async function namesServed(
 
 const PUBLIC = ["health", "livez", "readyz"];
 
-Deno.test("every route but the probes needs a token, and what the store keeps of one is none", async () => {
+heavy.test("every route but the probes needs a token, and what the store keeps of one is none", async () => {
   await using site = new InProcessCluster();
   const { node, token } = await site.withTenant();
   for (const wrong of [undefined, "rkv_wrong", hashOf(token), VOUCHED.root, site.read("secret")]) {

@@ -12,6 +12,7 @@ import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { BackupSite, FIRST, SECOND, Store } from "./backup_site.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** A store that records its last two terms. Its index is its revision. */
 class RecordedStore extends Store {
@@ -139,7 +140,7 @@ Deno.test("a backup that cannot be read stays, and the others rotate", async () 
   assertEquals(await site.revisions(), [2, 5, 6, 7]);
 });
 
-Deno.test("a node on a cold copy finds the lost history by its snapshot, and the remedy ends that", async () => {
+heavy.test("a node on a cold copy finds the lost history by its snapshot, and the remedy ends that", async () => {
   await using site = new InProcessCluster();
   const scheduled = { "backup-dir": site.path("backups"), "backup-interval-ms": "1000" };
   const write = async (data: string, { keys = 1, isBackedUp = false } = {}) => {

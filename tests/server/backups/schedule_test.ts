@@ -11,6 +11,7 @@ import { Ports } from "../../support/harness/ports.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { until } from "../../support/harness/until.ts";
 import { BackupSite, HOUR_MS, MINUTE_MS } from "./backup_site.ts";
+import { heavy } from "../../support/heavy.ts";
 
 Deno.test("a node writes one backup that loads in each interval, and keeps the last ones", async () => {
   using site = new BackupSite();
@@ -126,7 +127,7 @@ Deno.test("a draft that a crash has left is deleted once it is old", async () =>
   assertEquals(drafts.map(({ name }) => `${site.directory}/${name}`), [fresh]);
 });
 
-Deno.test("every node knows the last backup and the failures of the others", async () => {
+heavy.test("every node knows the last backup and the failures of the others", async () => {
   using folder = new TemporaryDirectory();
   using ports = new Ports();
   await using stack = new AsyncDisposableStack();

@@ -5,6 +5,7 @@ import { verifiedSlices } from "@raftkv/core/replica";
 import { Cluster } from "@raftkv/sim";
 import { CommandRefused, defineStateMachine, RaftKV } from "@raftkv/embed";
 import { Ports } from "../../support/harness/ports.ts";
+import { heavy } from "../../support/heavy.ts";
 
 interface Accounts {
   readonly balances: Readonly<Record<string, number>>;
@@ -115,7 +116,7 @@ Deno.test("a machine of one's own is durable, and answers in the terms of its fu
   await Deno.remove(directory, { recursive: true });
 });
 
-Deno.test("three nodes keep a machine together, whoever is asked and whoever leads", async () => {
+heavy.test("three nodes keep a machine together, whoever is asked and whoever leads", async () => {
   const directory = await Deno.makeTempDir();
   using ports = new Ports();
   const addresses = ports.numbers.slice(0, 3).map((port) => `127.0.0.1:${port}`);

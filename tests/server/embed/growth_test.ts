@@ -5,6 +5,7 @@ import { type OpenOptions, RaftKV } from "@raftkv/embed";
 import { Ports } from "../../support/harness/ports.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { until } from "../../support/harness/until.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const GUIDE = Deno.readTextFileSync(new URL("../../../docs/guides/embedding.md", import.meta.url));
 
@@ -18,7 +19,7 @@ async function printedOptions(ports: readonly number[]): Promise<OpenOptions[]> 
   return (await import(`data:text/javascript,${encodeURIComponent(source)}`)).default;
 }
 
-Deno.test("a store that ran without a port grows to three nodes, and loses nothing", async () => {
+heavy.test("a store that ran without a port grows to three nodes, and loses nothing", async () => {
   using root = new TemporaryDirectory();
   using ports = new Ports();
   await using nodes = new AsyncDisposableStack();

@@ -7,6 +7,7 @@ import { ConfigError, loadNodeConfig } from "@raftkv/server";
 import { optionOf, SETTINGS } from "../../../server/embed/option_names.ts";
 import { readOptions } from "../../../server/embed/read_options.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const TOKEN = "a-token-with-all-rights";
 const SECRET = "a secret of the members";
@@ -127,7 +128,7 @@ Deno.test("the secret is an option, a setting or a file", () => {
   }
 });
 
-Deno.test("a root token closes the store to others, as a value or in a file", async () => {
+heavy.test("a root token closes the store to others, as a value or in a file", async () => {
   using directory = new TemporaryDirectory();
   const rootTokenFile = `${directory.path}/token`;
   Deno.writeTextFileSync(rootTokenFile, TOKEN);

@@ -10,6 +10,7 @@ import { raftkv } from "../../cli/fake_surroundings.ts";
 import { ALL_KEYS, prefix, revisionOf } from "../../support/etcd/client.ts";
 import { Gateway } from "../../support/etcd/gateway.ts";
 import { shortened } from "./differential/comparable.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const LEASE = "-4611686018427387905";
 const LARGE = [
@@ -62,7 +63,7 @@ Deno.test("both APIs read each other's keys, history and leases", async () => {
   assertEquals(await kv.get("session"), null);
 });
 
-Deno.test("the watches of each API get the writes of the other", async () => {
+heavy.test("the watches of each API get the writes of the other", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   const kv = site.connect(node);
@@ -120,7 +121,7 @@ Deno.test("a full quota refuses both APIs, and is etcd's alarm until keys are de
   assertEquals((await etcd.call("alarm")).alarms, undefined);
 });
 
-Deno.test("etcd's larger keys, values and deletions pass restart, snapshot, backup and export", async () => {
+heavy.test("etcd's larger keys, values and deletions pass restart, snapshot, backup and export", async () => {
   await using site = new InProcessCluster();
   let node = await site.start();
   using etcd = new Gateway(node.url);

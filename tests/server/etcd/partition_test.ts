@@ -4,6 +4,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { GrpcClient } from "../../support/harness/grpc_client.ts";
 import { until } from "../../support/harness/until.ts";
 import { LinkedNodes } from "../../support/linked_nodes.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const text = (bytes: Uint8Array | undefined) => new TextDecoder().decode(bytes);
 const QUEUE = { key: "q/", rangeEnd: "q0" };
@@ -30,7 +31,7 @@ async function startCluster() {
   };
 }
 
-Deno.test("only a serializable read is answered from the state of a node that is cut off", async () => {
+heavy.test("only a serializable read is answered from the state of a node that is cut off", async () => {
   await using cluster = await startCluster();
   const { nodes, cutOff, other } = cluster;
   const id = await cluster.grant();
@@ -48,7 +49,7 @@ Deno.test("only a serializable read is answered from the state of a node that is
   assertEquals((await lease).ttl, -1);
 });
 
-Deno.test("a node that is cut off grants no lock whose lease has ended elsewhere", async () => {
+heavy.test("a node that is cut off grants no lock whose lease has ended elsewhere", async () => {
   await using cluster = await startCluster();
   const { nodes, cutOff, other, grant } = cluster;
   const { key } = await other.call("lock", { name: "q", lease: await grant() });
@@ -69,7 +70,7 @@ Deno.test("a node that is cut off grants no lock whose lease has ended elsewhere
 });
 
 for (const method of ["lock", "campaign"] as const) {
-  Deno.test(`an abandoned ${method} leaves the key with which a later call has won at another node`, async () => {
+  heavy.test(`an abandoned ${method} leaves the key with which a later call has won at another node`, async () => {
     await using cluster = await startCluster();
     const { nodes, cutOff, other, grant } = cluster;
     const [first, lease] = [await grant(), await grant()];
@@ -105,7 +106,7 @@ Deno.test("a holder that asks another node again, and gives up there, keeps its 
   assertEquals(await cluster.queued(), [lease]);
 });
 
-Deno.test("a later call that gives up while it waits takes the shared key out of the queue", async () => {
+heavy.test("a later call that gives up while it waits takes the shared key out of the queue", async () => {
   await using cluster = await startCluster();
   const { cutOff, other, grant } = cluster;
   await other.call("lock", { name: "q", lease: await grant() });

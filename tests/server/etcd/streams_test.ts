@@ -4,6 +4,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { RaftKV } from "@raftkv/embed";
 import { type ClientCall, GrpcClient } from "../../support/harness/grpc_client.ts";
 import { until } from "../../support/harness/until.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const text = (bytes: Uint8Array | undefined) => new TextDecoder().decode(bytes);
 
@@ -30,7 +31,7 @@ async function untilProgress(stream: ClientCall<"watch">) {
   }
 }
 
-Deno.test("progress comes after all events up to its revision, and before any later one", async () => {
+heavy.test("progress comes after all events up to its revision, and before any later one", async () => {
   await using store = await startStore();
   const { grpc } = store;
   // More revisions than a watch reads in one turn.

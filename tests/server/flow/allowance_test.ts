@@ -18,6 +18,7 @@ import { ok } from "../../support/harness/raw_http.ts";
 import { ManualClock } from "../../support/host.ts";
 import { connect, withNode } from "../ws_client.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const MIB = 2 ** 20;
 const VALUE_BYTES = 1_000_000;
@@ -45,7 +46,7 @@ const PUTS = {
 };
 
 for (const [name, put] of Object.entries(PUTS)) {
-  Deno.test(`${name}: a burst above the budget waits unread, and small writes pass it`, async () => {
+  heavy.test(`${name}: a burst above the budget waits unread, and small writes pass it`, async () => {
     const budget = new CountingBudget(16 * MIB, systemHost.clock);
     await withNode(async ({ url, service }) => {
       service.budget = budget;

@@ -26,6 +26,7 @@ import {
   PREFACE,
 } from "../listener/raw_http2.ts";
 import { hasNoWindows, takeAllWindows } from "./take_windows.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const MIB = 2 ** 20;
 const TEXT = 'é"\n😀 plain'.repeat(24_000);
@@ -133,7 +134,7 @@ async function withoutWaiting<Result>(
 }
 
 for (const [name, read] of Object.entries(READS)) {
-  Deno.test(`frozen readers of ${name} delay no other, and get the state that they asked for`, async () => {
+  heavy.test(`frozen readers of ${name} delay no other, and get the state that they asked for`, async () => {
     await using subject = await startSubject();
     const expected = await (await read(subject))();
     const budget = subject.setBudget(2 * MIB);
@@ -150,7 +151,7 @@ for (const [name, read] of Object.entries(READS)) {
 }
 
 for (const [name, read] of Object.entries({ ...READS, ...BACKUPS, "a write": WRITE })) {
-  Deno.test(`a stalled reader of ${name} is evicted when another needs its window`, async () => {
+  heavy.test(`a stalled reader of ${name} is evicted when another needs its window`, async () => {
     await using subject = await startSubject();
     // It has space for two windows.
     const budget = subject.setBudget(MIB / 4);
@@ -254,14 +255,14 @@ async function backupsUnderWrites(subject: Subject, { keyCount }: { keyCount: nu
   return backups;
 }
 
-Deno.test("backups that pin more than two copies of the store are evicted, but not the newest", async () => {
+heavy.test("backups that pin more than two copies of the store are evicted, but not the newest", async () => {
   await using subject = await startSubject();
   const backups = await backupsUnderWrites(subject, { keyCount: 20 });
   await backups.pop()!();
   await assertRejects(() => Promise.all(backups.map((finish) => finish())), Error, "too slowly");
 });
 
-Deno.test("backups outlast many writes to one key, since they pin only one of its values", async () => {
+heavy.test("backups outlast many writes to one key, since they pin only one of its values", async () => {
   await using subject = await startSubject();
   for (const finish of await backupsUnderWrites(subject, { keyCount: 1 })) {
     assert((await finish()).includes("k/19"));

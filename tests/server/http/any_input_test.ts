@@ -4,6 +4,7 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { appUnderTest } from "../app_under_test.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const PARAMETERS: Readonly<Record<string, readonly string[]>> = {
   "/v1/kv/a": ["revision", "consistency", "timeout", "minRevision", "maxStaleness", "explain"],
@@ -16,7 +17,7 @@ const somePlace = fc.constantFrom(
 );
 const TEXTS = ["", " ", "-1", "0.5", "1e3", "9007199254740992", "9223372036854775808", "\0", "é"];
 
-Deno.test("a query that is right but for one parameter is refused, with nobody asked", async () => {
+heavy.test("a query that is right but for one parameter is refused, with nobody asked", async () => {
   const { request, service, internalErrors } = appUnderTest();
   await fc.assert(
     fc.asyncProperty(

@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { ROUTES } from "../../../server/operations/routes.ts";
 import { type AppUnderTest, appUnderTest, assertFailure } from "../app_under_test.ts";
+import { heavy } from "../../support/heavy.ts";
 
 function write(app: AppUnderTest, path: string, init: RequestInit): Promise<Response> {
   return app.request(path, { method: "PUT", body: '{"value":1}', ...init });
@@ -32,7 +33,7 @@ for (const base of ["/kv", "/v1/kv"]) {
   });
 }
 
-Deno.test("conditions are lists of entity tags, strong for If-Match and weak for If-None-Match", async () => {
+heavy.test("conditions are lists of entity tags, strong for If-Match and weak for If-None-Match", async () => {
   // The key is there, its last revision 2; 9 is that of no key.
   const cases: readonly [headers: Record<string, string>, status: 200 | 412][] = [
     [{ "if-match": '"9", "2"' }, 200],

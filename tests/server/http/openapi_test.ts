@@ -10,6 +10,7 @@ import { assertDeclared } from "../response_schema.ts";
 import { appUnderTest } from "../app_under_test.ts";
 import { isFailureCode } from "./failure_codes.ts";
 import { FakeService } from "../fake_service.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const { request } = appUnderTest();
 const DOCUMENT: OpenApiDocument = await (await request("/openapi.json")).json();
@@ -27,7 +28,7 @@ const NOT_DOCUMENTED = ["/openapi.json", "/reference", "/*"];
 /** Pages, and the single health checks, which belong to etcd's API. */
 const OF_OTHERS = /^\/(ui\/|playground|(livez|readyz)\/)/;
 
-Deno.test("the document is valid OpenAPI 3.1", () => {
+heavy.test("the document is valid OpenAPI 3.1", () => {
   const validate = "({ Validator }, document) => new Validator().validate(document)";
   assertEquals(callLargePackage("@seriousme/openapi-schema-validator@2.11.0", validate, DOCUMENT), {
     valid: true,

@@ -14,6 +14,7 @@ import type { HttpHandler } from "../../../server/listener/message.ts";
 import { ok } from "../../support/harness/raw_http.ts";
 import { until } from "../../support/harness/until.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const PIECE_BYTES = 65_536;
 
@@ -46,7 +47,7 @@ const listen = (handle: HttpHandler): Listener =>
   });
 const urlOf = ({ port }: Listener) => `http://127.0.0.1:${port}/`;
 
-Deno.test(`a streamed answer arrives whole`, async () => {
+heavy.test(`a streamed answer arrives whole`, async () => {
   const listener = listen(() => ok(new Pieces(300).body));
   const bytes = await (await fetch(urlOf(listener))).bytes();
   await listener.close();

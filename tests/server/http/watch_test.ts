@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { loadNodeConfig, startNode } from "@raftkv/server";
 import { type AppUnderTest, appUnderTest, assertFailure } from "../app_under_test.ts";
+import { heavy } from "../../support/heavy.ts";
 
 interface Line {
   readonly type: string;
@@ -79,7 +80,7 @@ Deno.test("a watch from a past revision tells the past first, and goes on with t
   await cancel();
 });
 
-Deno.test("a watch that is not read costs nothing and misses nothing", async () => {
+heavy.test("a watch that is not read costs nothing and misses nothing", async () => {
   const app = appUnderTest();
   const { history } = app.service.events;
   const look = history.events.bind(history);

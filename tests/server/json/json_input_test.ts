@@ -7,6 +7,7 @@ import { JsonInput, SLICE_UNITS } from "../../../server/json/json_input.ts";
 import { BODY_DEPTH_MAX, JsonReader } from "../../../server/json/json_reader.ts";
 import { storedValueOf } from "../../../server/json/stored_value.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
+import { heavy } from "../../support/heavy.ts";
 
 function read(text: string): JsonInput {
   const input = new JsonInput(text);
@@ -76,7 +77,7 @@ const nearlyJson = fc.oneof(
   fc.string({ unit: fc.constantFrom(...'{}[]:,"\\ \n01-+.eEtrufalsn') }),
 );
 
-Deno.test("what is JSON, and what is not, is what the platform says", () => {
+heavy.test("what is JSON, and what is not, is what the platform says", () => {
   fc.assert(
     fc.property(nearlyJson, (text) => {
       const isJson = isRead(() => JSON.parse(text));
@@ -148,7 +149,7 @@ Deno.test("nesting is read to the limit, outside of strings alone", () => {
   }
 });
 
-Deno.test("of a request no more parts are made than any may have, values aside", () => {
+heavy.test("of a request no more parts are made than any may have, values aside", () => {
   const ones = (count: number) => `[${"1,".repeat(count - 1)}1]`;
   const whole = `{"value":${ones(100_000)},"x":${ones(REQUEST_PARTS_MAX - 2)}}`;
   const cut = `{"id":7,"x":${ones(1_000_000)},"y":{"z":[{}]}}`;
@@ -188,7 +189,7 @@ const HEAVY = {
   ],
 } as const;
 
-Deno.test("a body of the largest size, whatever is in it, is read by as many slices as it has room for", async () => {
+heavy.test("a body of the largest size, whatever is in it, is read by as many slices as it has room for", async () => {
   for (const [name, [operations, status, code]] of Object.entries(HEAVY)) {
     const body = `{"success":[${operations}]}`;
     // Every call counts what lies between two of them, too.
@@ -241,7 +242,7 @@ function assertSameVerdict(text: string, units: number): void {
   assertEquals(verdictOf(text, { units, wantsText: true }), expected, text);
 }
 
-Deno.test("the validator accepts and refuses as the tokens do, and names the same place", () => {
+heavy.test("the validator accepts and refuses as the tokens do, and names the same place", () => {
   const filler = fc.tuple(fc.constantFrom("a", "é", "😀", "\\n"), fc.nat(1_200))
     .map(([unit, count]) => `"${unit.repeat(count)}"`);
   const units = fc.constantFrom(1, 7, 300, SLICE_UNITS);
@@ -257,7 +258,7 @@ Deno.test("the validator accepts and refuses as the tokens do, and names the sam
   }
 });
 
-Deno.test("the validator agrees with the tokens on every character in every state", () => {
+heavy.test("the validator agrees with the tokens on every character in every state", () => {
   const values = ['"\\u00e9\\n"', "-10.25e+10", "0.5E1", "-0", "true", "false", "null", "[]", "{}"];
   const characters = [...Array.from({ length: 129 }, (_, code) => String.fromCharCode(code)), "😀"];
   for (const text of values.flatMap((value) => [`[${value},1]`, `{"\\t":${value},"":1}`])) {

@@ -4,8 +4,9 @@ import { assert } from "@std/assert";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { compareDatabases } from "./differential.ts";
 import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { heavy } from "../../support/heavy.ts";
 
-Deno.test("random operations get the answers of Deno's local database", async () => {
+heavy.test("random operations get the answers of Deno's local database", async () => {
   await using site = new InProcessCluster();
   const { url } = await site.start({ data: ":memory:" });
   for (let seed = 1; seed <= 4; seed++) {

@@ -24,6 +24,7 @@ import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { spendBudget } from "../../support/spent_budget.ts";
 import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { heavy } from "../../support/heavy.ts";
 
 function finish<Result>(steps: Steps<Result>): { result: Result; count: number } {
   for (let count = 0;; count++) {
@@ -34,7 +35,7 @@ function finish<Result>(steps: Steps<Result>): { result: Result; count: number }
 
 const DELETION = { key: "\x14".repeat(2_048), mutationType: MUTATION_TYPE.delete };
 
-Deno.test("JSON and V8's format convert into each other, wherever a step ends", () => {
+heavy.test("JSON and V8's format convert into each other, wherever a step ends", () => {
   fc.assert(fc.property(fc.json({ stringUnit: "binary" }), fc.nat(60), (json, shift) => {
     const text = `["${
       "a".repeat(STEP_BYTES - shift)
@@ -45,7 +46,7 @@ Deno.test("JSON and V8's format convert into each other, wherever a step ends", 
   }));
 });
 
-Deno.test("a value of many parts takes many steps, in both directions", () => {
+heavy.test("a value of many parts takes many steps, in both directions", () => {
   const value = [[Array.from({ length: 30_000 }, () => [])]];
   const [json, v8] = [JSON.stringify(value), serialize(value)];
   assert(finish(readableOfV8(v8)).count >= v8.length / STEP_BYTES - 2);

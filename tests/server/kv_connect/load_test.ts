@@ -8,10 +8,11 @@ import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { spendBudget } from "../../support/spent_budget.ts";
 import { openRemote } from "../../support/harness/open_deno_kv.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const LARGE = new Uint8Array(60_000);
 
-Deno.test("watches that nobody reads leave room for writes and lists", async () => {
+heavy.test("watches that nobody reads leave room for writes and lists", async () => {
   await using site = new InProcessCluster();
   using kv = await openRemote((await site.start({ data: ":memory:" })).url);
   const readers = Array.from({ length: 4 }, () => kv.watch([["large"]]).getReader());

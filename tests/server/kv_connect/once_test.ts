@@ -9,6 +9,7 @@ import { openRemote } from "../../support/harness/open_deno_kv.ts";
 import { startProxy } from "../../support/harness/proxy_process.ts";
 import { ManualClock } from "../../support/host.ts";
 import { slow } from "../../support/needs.ts";
+import { heavy } from "../../support/heavy.ts";
 
 slow.test("transfers and counters count once while leaders are killed and stopped", () =>
   failOver({ rounds: 1 }));
@@ -33,7 +34,7 @@ async function relay(
 }
 
 for (const way of ["node", "proxy"]) {
-  Deno.test(`a sum or a checked write whose response from a ${way} is lost fails, and a plain set repeats`, async () => {
+  heavy.test(`a sum or a checked write whose response from a ${way} is lost fails, and a plain set repeats`, async () => {
     await using site = new InProcessCluster();
     const node = await site.start({ data: ":memory:" });
     const store = site.connect(node);
@@ -78,7 +79,7 @@ Deno.test("a write that is refused after the head of its response fails, too", a
   );
 });
 
-Deno.test("a node whose session the store has dropped opens another", async () => {
+heavy.test("a node whose session the store has dropped opens another", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   using kv = await openRemote(node.url);

@@ -6,6 +6,7 @@ import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { KEY_PART } from "./differential.ts";
 import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { heavy } from "../../support/heavy.ts";
 
 async function open(site: InProcessCluster) {
   const node = await site.start();
@@ -126,7 +127,7 @@ Deno.test("a key ends with the versionstamp of its write, and expires", async ()
   assertEquals(await all(kv), [[["log", versionstamp], 1]]);
 });
 
-Deno.test("a thousand watches of ten keys share one connection, and see the writes of both interfaces", async () => {
+heavy.test("a thousand watches of ten keys share one connection, and see the writes of both interfaces", async () => {
   await using site = new InProcessCluster();
   const { node, store, database } = await open(site);
   using kv = database;

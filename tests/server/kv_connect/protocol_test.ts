@@ -21,6 +21,7 @@ import type { RunningNode } from "@raftkv/server";
 import fc from "fast-check";
 import { serialize } from "node:v8";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
+import { heavy } from "../../support/heavy.ts";
 
 type Call = readonly [path: string, body: Uint8Array | string, headers?: Record<string, string>];
 
@@ -106,7 +107,7 @@ Deno.test("a bad request gets 400 with its reason, and changes nothing", async (
   }
 });
 
-Deno.test("no damaged request causes an unexpected error, or stores what cannot be read", async () => {
+heavy.test("no damaged request causes an unexpected error, or stores what cannot be read", async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   const value = { encoding: 1, data: serialize({ a: [1, 2.5, "é☃", null], 7: { b: true } }) };

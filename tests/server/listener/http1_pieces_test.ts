@@ -5,8 +5,9 @@ import { Buffer } from "node:buffer";
 import fc from "fast-check";
 import { someMessages } from "./http1_messages.ts";
 import { type Parsed, parsedOf, textOf } from "./http1_parsed.ts";
+import { heavy } from "../../support/heavy.ts";
 
-Deno.test("requests are the same, in whatever pieces they arrive", () => {
+heavy.test("requests are the same, in whatever pieces they arrive", () => {
   let accepted = 0;
   fc.assert(
     fc.property(someMessages, fc.array(fc.nat(400)), (text, places) => {
@@ -57,7 +58,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
 
 // tests/tools/linear_regexps_test.ts covers the work of the parser's regular expressions.
 for (const [name, pieces] of Object.entries(LONG)) {
-  Deno.test(`each byte is read and copied a bounded number of times: ${name}`, () => {
+  heavy.test(`each byte is read and copied a bounded number of times: ${name}`, () => {
     assert(workFor(pieces) > 0);
   });
 }

@@ -10,6 +10,7 @@ import { until } from "../../support/harness/until.ts";
 import { HEAP_MEASURING_FLAGS } from "../../support/heap.ts";
 import { runOrThrow } from "../../../tools/run.ts";
 import type { ByteStream } from "../../../server/host/host.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** Connects a client to a stream that reads at most `pieceBytes` of the connection at a time. */
 async function connected(site: InProcessCluster, pieceBytes: number, review?: Review) {
@@ -203,7 +204,7 @@ Deno.test("a socket that is handed over reads on after bytes that arrived during
   assertEquals(received, [1, 2, 3]);
 });
 
-Deno.test("a client that leaves before its handshake starts leaves nothing in memory", async () => {
+heavy.test("a client that leaves before its handshake starts leaves nothing in memory", async () => {
   await using site = new InProcessCluster();
   const script = new URL("./abandoned_handshakes.ts", import.meta.url).href;
   const args = [

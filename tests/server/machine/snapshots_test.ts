@@ -18,6 +18,7 @@ import { DirectoryUnusableError } from "@raftkv/server";
 import { run } from "../../../tools/run.ts";
 import { until } from "../../support/harness/until.ts";
 import { entryOf, Places, versionEntryOf } from "./releases.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** Returns a machine that keeps a value for each command, in place, and counts its calls of `apply`. */
 function collectorOf(valueOf: (command: number) => unknown, calls: number[] = []) {
@@ -43,7 +44,7 @@ Deno.test("a clean stop keeps Map, Set, Date and bigint, and no command is appli
   assertEquals([calls, places.errors], [[1, 2, 3], []]);
 });
 
-Deno.test("a program that often stops keeps two snapshots and a short log", async () => {
+heavy.test("a program that often stops keeps two snapshots and a short log", async () => {
   await using places = new Places();
   const machine = defineStateMachine({
     initial: () => 0,
@@ -78,7 +79,7 @@ Deno.test("a state that would not come back is reported at once, and keeps its l
   assert((await group.query()).get(2) instanceof Seat);
 });
 
-Deno.test("a program without onEvent gets that report on the console", async () => {
+heavy.test("a program without onEvent gets that report on the console", async () => {
   const program = `
     import { defineStateMachine, RaftKV } from "@raftkv/embed";
     const apply = () => ({ state: { pattern: /a/ }, result: null });

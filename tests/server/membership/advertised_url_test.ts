@@ -17,6 +17,7 @@ import { systemHost } from "../../../server/host/system_host.ts";
 import { AdvertisedUrlUpdater } from "../../../server/membership/advertised_url.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import { until } from "../../support/harness/until.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const IDS = ["n1", "n2", "n3"] as const;
 type Id = typeof IDS[number];
@@ -116,7 +117,7 @@ async function put(url: string, key: string): Promise<boolean> {
   return response.ok;
 }
 
-Deno.test("a member with a new URL connects to the others, though its id is the greatest", async () => {
+heavy.test("a member with a new URL connects to the others, though its id is the greatest", async () => {
   await using cluster = new Movers();
   await cluster.begin();
   await cluster.stop("n3");
@@ -125,7 +126,7 @@ Deno.test("a member with a new URL connects to the others, though its id is the 
   await cluster.settled({ moved: ["n3"] });
 });
 
-Deno.test("a member with data moves under its old list, and a node without data is refused", async () => {
+heavy.test("a member with data moves under its old list, and a node without data is refused", async () => {
   await using nodes = new Movers();
   await nodes.begin();
   await nodes.stop("n2");
@@ -142,7 +143,7 @@ Deno.test("a member with data moves under its old list, and a node without data 
   }
 });
 
-Deno.test("a majority with new URLs finds the member that stayed, and each other through it", async () => {
+heavy.test("a majority with new URLs finds the member that stayed, and each other through it", async () => {
   await using cluster = new Movers();
   await cluster.begin();
   await cluster.stop("n2", "n3");
@@ -153,7 +154,7 @@ Deno.test("a majority with new URLs finds the member that stayed, and each other
   await cluster.settled({ moved: ["n2", "n3"] });
 });
 
-Deno.test("members that all have new URLs find each other by a corrected list", async () => {
+heavy.test("members that all have new URLs find each other by a corrected list", async () => {
   await using nodes = new Movers();
   await nodes.begin();
   await nodes.stop(...IDS);
@@ -162,7 +163,7 @@ Deno.test("members that all have new URLs find each other by a corrected list", 
   await nodes.settled({ moved: IDS });
 });
 
-Deno.test("members that all have new URLs find each other by the URL of one of them", async () => {
+heavy.test("members that all have new URLs find each other by the URL of one of them", async () => {
   await using nodes = new Movers();
   await nodes.begin();
   await nodes.stop(...IDS);
@@ -174,7 +175,7 @@ Deno.test("members that all have new URLs find each other by the URL of one of t
   await nodes.settled({ moved: IDS });
 });
 
-Deno.test("a copy of a node that starts under another URL ends while the original runs", async () => {
+heavy.test("a copy of a node that starts under another URL ends while the original runs", async () => {
   await using cluster = new Movers();
   await cluster.begin();
   await cluster.stop("n3");
@@ -187,7 +188,7 @@ Deno.test("a copy of a node that starts under another URL ends while the origina
   await cluster.settled({ moved: [] });
 });
 
-Deno.test("an outdated list does not undo a later change of an operator", async () => {
+heavy.test("an outdated list does not undo a later change of an operator", async () => {
   await using nodes = new Movers();
   await nodes.begin();
   const cluster = nodes.list({ moved: [] });
@@ -232,7 +233,7 @@ Deno.test("a move that meets no leader, or has taken effect already, is no error
   stop.abort();
 });
 
-Deno.test("three members rotate their addresses under a corrected list", async () => {
+heavy.test("three members rotate their addresses under a corrected list", async () => {
   await using nodes = new Movers();
   await nodes.begin();
   await nodes.stop(...IDS);
@@ -243,7 +244,7 @@ Deno.test("three members rotate their addresses under a corrected list", async (
   assertEquals(nodes.events.filter(({ kind }) => kind === "internal_error"), []);
 });
 
-Deno.test("a member takes the address of one that is down, which returns at a third", async () => {
+heavy.test("a member takes the address of one that is down, which returns at a third", async () => {
   await using nodes = new Movers();
   await nodes.begin();
   await nodes.stop("n2", "n3");

@@ -5,6 +5,7 @@ import { NotAMemberError } from "@raftkv/server";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { Hosts, IDS, RECOVER } from "./hosts.ts";
+import { heavy } from "../../support/heavy.ts";
 
 async function startFounder(hosts: Hosts, heal: "on" | "off"): Promise<void> {
   await hosts.startWith("n1", { advertise: hosts.url("n1"), heal });
@@ -27,7 +28,7 @@ async function grow(hosts: Hosts): Promise<void> {
 }
 
 for (const store of ["new", "recovered"]) {
-  Deno.test(`the emptied founder of a ${store} store heals through the peers that dial it`, async () => {
+  heavy.test(`the emptied founder of a ${store} store heals through the peers that dial it`, async () => {
     await using hosts = new Hosts();
     await found(hosts, "old");
     if (store === "recovered") {
@@ -48,7 +49,7 @@ for (const store of ["new", "recovered"]) {
   });
 }
 
-Deno.test("an emptied founder yields once its old peers have a quorum, and keeps its files", async () => {
+heavy.test("an emptied founder yields once its old peers have a quorum, and keeps its files", async () => {
   await using hosts = new Hosts();
   await found(hosts, "old");
   await grow(hosts);
@@ -103,7 +104,7 @@ async function assertServes(hosts: Hosts, key: string): Promise<void> {
 }
 
 // These follow "Two stores" in docs/troubleshooting.md.
-Deno.test("an operator keeps the store of a founder that has yielded", async () => {
+heavy.test("an operator keeps the store of a founder that has yielded", async () => {
   await using hosts = new Hosts();
   await growByAccident(hosts);
   for (const id of ["n2", "n3"]) await moveAside(hosts, id);
@@ -113,7 +114,7 @@ Deno.test("an operator keeps the store of a founder that has yielded", async () 
   await assertServes(hosts, "old");
 });
 
-Deno.test("an operator keeps the store to which a founder has yielded", async () => {
+heavy.test("an operator keeps the store to which a founder has yielded", async () => {
   await using hosts = new Hosts();
   await growByAccident(hosts);
   await moveAside(hosts, "n1");

@@ -5,6 +5,7 @@ import { type Client, KvError } from "@raftkv/client";
 import { until } from "../../support/harness/until.ts";
 import { slow } from "../../support/needs.ts";
 import { Hosts, IDS, RECOVER } from "./hosts.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const HEAL = { heal: "on" };
 
@@ -27,7 +28,7 @@ function waiting(hosts: Hosts, text: string): Promise<unknown> {
   );
 }
 
-Deno.test("a member heals each time under a new id, and answers to its name", async () => {
+heavy.test("a member heals each time under a new id, and answers to its name", async () => {
   await using hosts = new Hosts(HEAL);
   await hosts.found("old", IDS);
   const seen = ["n2"];
@@ -154,7 +155,7 @@ async function indexesAfterRestart(hosts: Hosts): Promise<number[]> {
 }
 
 // [M-12]
-Deno.test("all members name one index of the membership after a snapshot and a restart", async () => {
+heavy.test("all members name one index of the membership after a snapshot and a restart", async () => {
   await using hosts = new Hosts(HEAL);
   await hosts.found("old", IDS);
   await until("version 5", async () => (await hosts.client("n1").status()).clusterVersion! >= 5);

@@ -6,6 +6,7 @@ import { JoinRefusedError, NotAMemberError, type RunningNode } from "@raftkv/ser
 import { Ports } from "../../support/harness/ports.ts";
 import { until } from "../../support/harness/until.ts";
 import { change, HASTY, inRole, members, Nodes, put, seen } from "./joining_nodes.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const SECRET = "a secret of the cluster";
 
@@ -143,7 +144,7 @@ Deno.test("a member that was removed while it was stopped learns of it, and caus
   assertEquals(await leader(), before);
 });
 
-Deno.test("a node that lost its directory does not return under the old id, but as a new node", async () => {
+heavy.test("a node that lost its directory does not return under the old id, but as a new node", async () => {
   await using nodes = new Nodes();
   const first = await nodes.start("a");
   const second = await nodes.join("b", first);
@@ -169,7 +170,7 @@ Deno.test("a node that lost its directory does not return under the old id, but 
   });
 });
 
-Deno.test("a member that was stopped while all others were replaced returns with one URL", async () => {
+heavy.test("a member that was stopped while all others were replaced returns with one URL", async () => {
   await using nodes = new Nodes();
   const first = await nodes.start("a");
   const second = await nodes.join("b", first, HASTY);
@@ -187,7 +188,7 @@ Deno.test("a member that was stopped while all others were replaced returns with
   assertEquals(await put(back, "k"), 200);
 });
 
-Deno.test("a first member that lost its directory ends and does not vote again", async () => {
+heavy.test("a first member that lost its directory ends and does not vote again", async () => {
   await using nodes = new Nodes();
   using ports = new Ports();
   const hosts = ports.numbers.slice(0, 3).map((port) => `127.0.0.1:${port}`);

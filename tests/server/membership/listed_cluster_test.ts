@@ -10,6 +10,7 @@ import {
 } from "@raftkv/server";
 import { Ports } from "../../support/harness/ports.ts";
 import { until } from "../../support/harness/until.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** Three places for nodes, each with a directory and a port. */
 class Hosts implements AsyncDisposable {
@@ -89,7 +90,7 @@ Deno.test("a mistake in a node's first list is undone by a corrected list", asyn
   }
 });
 
-Deno.test("a node with data of another cluster than its list says which, and keeps the data", async () => {
+heavy.test("a node with data of another cluster than its list says which, and keeps the data", async () => {
   await using hosts = new Hosts();
   const alone = await hosts.start("n3");
   await until("it to take a write", () => put(alone.url, "own"));
@@ -114,7 +115,7 @@ Deno.test("a node with data of another cluster than its list says which, and kee
   );
 });
 
-Deno.test("a node with data of another cluster ends also if those of its list return after it", async () => {
+heavy.test("a node with data of another cluster ends also if those of its list return after it", async () => {
   await using hosts = new Hosts();
   // Nobody dials the smallest id, so that no link tells it of the others.
   const alone = await hosts.start("n1");
@@ -130,7 +131,7 @@ Deno.test("a node with data of another cluster ends also if those of its list re
   assert(message.includes("is of cluster"), message);
 });
 
-Deno.test("a member with an outdated list stays in its cluster", async () => {
+heavy.test("a member with an outdated list stays in its cluster", async () => {
   await using hosts = new Hosts();
   const first = await hosts.start("n1", hosts.list);
   await hosts.start("n2", hosts.list);

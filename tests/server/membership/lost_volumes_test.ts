@@ -5,8 +5,9 @@ import { NotAMemberError } from "@raftkv/server";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { Hosts, IDS, RECOVER } from "./hosts.ts";
+import { heavy } from "../../support/heavy.ts";
 
-Deno.test("empty nodes found no store while a member with data answers, nor after it has stopped", async () => {
+heavy.test("empty nodes found no store while a member with data answers, nor after it has stopped", async () => {
   await using hosts = new Hosts();
   await hosts.found("old", IDS);
   await hosts.stop(...IDS);
@@ -32,7 +33,7 @@ Deno.test("empty nodes found no store while a member with data answers, nor afte
 
 // n2 dials n3 and is dialed by n1, so that both sides of the handshake learn of the loss.
 for (const [chosen, key] of [["n2", "old"], ["n3", "new"]] as const) {
-  Deno.test(`a second store ends when the data return, and the operator keeps the ${key} one`, async () => {
+  heavy.test(`a second store ends when the data return, and the operator keeps the ${key} one`, async () => {
     await using hosts = new Hosts();
     await hosts.found("old", IDS);
     await hosts.stop(...IDS);
@@ -61,7 +62,7 @@ for (const [chosen, key] of [["n2", "old"], ["n3", "new"]] as const) {
   });
 }
 
-Deno.test("a restored cluster serves on beside an old member, and is protected in its turn", async () => {
+heavy.test("a restored cluster serves on beside an old member, and is protected in its turn", async () => {
   await using hosts = new Hosts();
   await hosts.found("old", IDS);
   await hosts.backup();
@@ -82,7 +83,7 @@ Deno.test("a restored cluster serves on beside an old member, and is protected i
   for (const id of ["n1", "n3"]) await hosts.ended(id, "n2 has the cluster's data");
 });
 
-Deno.test("neither a node without the secret nor a removed member stops a store", async () => {
+heavy.test("neither a node without the secret nor a removed member stops a store", async () => {
   await using hosts = new Hosts();
   await hosts.found("old", IDS);
   await hosts.stop(...IDS);
@@ -104,7 +105,7 @@ Deno.test("neither a node without the secret nor a removed member stops a store"
   for (const id of ["n1", "n3"]) assertEquals(await hosts.keysAt(id), ["new"]);
 });
 
-Deno.test("two nodes found a cluster while the port of the third is silent, and it comes late", async () => {
+heavy.test("two nodes found a cluster while the port of the third is silent, and it comes late", async () => {
   await using hosts = new Hosts();
   {
     using _silent = Deno.listen({ hostname: "127.0.0.1", port: hosts.port("n1") });

@@ -7,6 +7,7 @@ import { loadNodeConfig, type RunningNode, startNode } from "@raftkv/server";
 import { Ports } from "../../support/harness/ports.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { until } from "../../support/harness/until.ts";
+import { heavy } from "../../support/heavy.ts";
 
 type Flags = Readonly<Record<string, string>>;
 
@@ -110,7 +111,7 @@ async function replaceUnseen(cluster: Cluster, prefix: string): Promise<void> {
 }
 
 // [L-1] [L-2]
-Deno.test("a member serves with a new one that it has never heard of, whichever id is smaller", async () => {
+heavy.test("a member serves with a new one that it has never heard of, whichever id is smaller", async () => {
   await Promise.all(["a", "z"].map(async (prefix) => {
     await using cluster = new Cluster();
     await replaceUnseen(cluster, prefix);
@@ -121,7 +122,7 @@ Deno.test("a member serves with a new one that it has never heard of, whichever 
 });
 
 // [L-1] [L-2]
-Deno.test("a member serves with the successor at an old member's URL, after a snapshot and restarts", async () => {
+heavy.test("a member serves with the successor at an old member's URL, after a snapshot and restarts", async () => {
   await using cluster = new Cluster();
   await cluster.found([1, 2, 3]);
   await cluster.stop(1);
@@ -139,7 +140,7 @@ Deno.test("a member serves with the successor at an old member's URL, after a sn
 });
 
 // [L-1] [L-2]
-Deno.test("a member that has moved, and knows no running one, needs only the URL of a new one", async () => {
+heavy.test("a member that has moved, and knows no running one, needs only the URL of a new one", async () => {
   await using cluster = new Cluster();
   await cluster.found([1, 2, 3]);
   await cluster.stop(3);
@@ -154,7 +155,7 @@ Deno.test("a member that has moved, and knows no running one, needs only the URL
 });
 
 // [L-1]
-Deno.test("a member serves with one that has moved while it was away", async () => {
+heavy.test("a member serves with one that has moved while it was away", async () => {
   await using cluster = new Cluster();
   await cluster.found([1, 2, 3]);
   await cluster.stop(1, 3);
@@ -166,7 +167,7 @@ Deno.test("a member serves with one that has moved while it was away", async () 
 });
 
 // [L-1]
-Deno.test("two members that have moved find each other through a third that cannot lead", async () => {
+heavy.test("two members that have moved find each other through a third that cannot lead", async () => {
   await using cluster = new Cluster();
   await cluster.found([1, 2, 3, 4, 5]);
   await cluster.stop(1);
@@ -176,7 +177,7 @@ Deno.test("two members that have moved find each other through a third that cann
   await cluster.untilVoters(1, [1, 2, 3, 4, 5]);
 });
 
-Deno.test("a new member without a log starts while the cluster has no leader", async () => {
+heavy.test("a new member without a log starts while the cluster has no leader", async () => {
   await using cluster = new Cluster();
   await cluster.found([1, 2]);
   // It is added, and gets no link.

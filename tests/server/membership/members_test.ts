@@ -3,6 +3,7 @@ import type { FailureCode } from "@raftkv/core/api";
 import { ApiError } from "@raftkv/core/api";
 import { configurationOf, type NodeId } from "@raftkv/core/raft";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const id = (name: string) => name as NodeId;
 
@@ -86,7 +87,7 @@ Deno.test("one body changes any number of members, and new ones get ids of their
   } as unknown);
 });
 
-Deno.test("a body that is none changes nothing", async () => {
+heavy.test("a body that is none changes nothing", async () => {
   const url = "http://n4.test:8001";
   const wrong: readonly unknown[] = [
     [],

@@ -7,6 +7,7 @@ import { Ports } from "../../support/harness/ports.ts";
 import { until } from "../../support/harness/until.ts";
 import { slow } from "../../support/needs.ts";
 import { Hosts, IDS } from "./hosts.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const HEAL = { heal: "on" };
 
@@ -48,7 +49,7 @@ slow.test("a clone that heals changes no member, and hinders neither the real on
   await until("n2 to heal", async () => (await rolesAt(hosts, "n2")).join() === VOTERS.join());
 });
 
-Deno.test("a node sends no token to the URL that a request to heal names", async () => {
+heavy.test("a node sends no token to the URL that a request to heal names", async () => {
   await using hosts = new Hosts(HEAL);
   await hosts.found("old", IDS);
   const tokens: (string | null)[] = [];

@@ -14,6 +14,7 @@ import { FIRST, someActions } from "./random_action.ts";
 import { Subject } from "./subject.ts";
 import { slow } from "../../support/needs.ts";
 import { sampleRequest } from "../sample_requests.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** The model has no tokens and roles; tests/server/auth has the wrong requests of their routes. */
 const ROUTES = ALL_ROUTES.filter(({ subject }) => subject !== "Access");
@@ -33,7 +34,7 @@ async function begun(): Promise<{ readonly subject: Subject; readonly cursor: st
 }
 
 for (const route of ROUTES) {
-  Deno.test(`${nameOf(route)}: whatever is wrong gets its documented code, and changes nothing`, async () => {
+  heavy.test(`${nameOf(route)}: whatever is wrong gets its documented code, and changes nothing`, async () => {
     const { subject, cursor } = await begun();
     const right = rightCall(route);
     for (const { name, code, put } of faultsOf(route, cursor)) {

@@ -9,6 +9,7 @@ import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cl
 import { until } from "../../support/harness/until.ts";
 import { slow } from "../../support/needs.ts";
 import { connect, resultOf } from "../ws_client.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** One connection of a program. */
 interface Program {
@@ -152,7 +153,7 @@ for (const [name, [open, connections]] of Object.entries(INTERFACES)) {
   });
 }
 
-Deno.test("refused requests count, and those without a valid token for their address", async () => {
+heavy.test("refused requests count, and those without a valid token for their address", async () => {
   await using site = new InProcessCluster();
   const { url, root, countsOnce } = await startOn(site);
   await using owned = new AsyncDisposableStack();

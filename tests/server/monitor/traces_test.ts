@@ -5,12 +5,13 @@ import { MAIN } from "../../support/harness/served_node.ts";
 import { until } from "../../support/harness/until.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { put } from "./scrape.ts";
+import { heavy } from "../../support/heavy.ts";
 
 type Span = {
   readonly attributes: readonly { readonly key: string; readonly value: object }[];
 };
 
-Deno.test("a span reaches the collector as a part of its client's trace", async () => {
+heavy.test("a span reaches the collector as a part of its client's trace", async () => {
   const spans: Span[] = [];
   const address = { hostname: "127.0.0.1", port: 0, onListen() {} };
   await using collector = Deno.serve(address, async (request) => {

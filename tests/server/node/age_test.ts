@@ -13,6 +13,7 @@ import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { hostWithClock } from "../../support/host.ts";
 import { Hosts } from "../membership/hosts.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const [HOUR_MS, MIB] = [3_600_000, 2 ** 20];
 const flags = { data: ":memory:", listen: "127.0.0.1:0" };
@@ -66,7 +67,7 @@ Deno.test("the memory of a program does not count against the share of its node"
   assertEquals(findingsOf(await (await node.get("/cluster/status")).json()), []);
 });
 
-Deno.test("a node tells of the snapshot by which it catches up", async () => {
+heavy.test("a node tells of the snapshot by which it catches up", async () => {
   await using hosts = new Hosts({ "snapshot-log-bytes-min": "1" });
   await hosts.found("a", ["n1", "n2", "n3"]);
   await hosts.stop("n3");

@@ -10,6 +10,7 @@ import { Ports } from "../../support/harness/ports.ts";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** Starts three members with one key, and waits until they agree. */
 async function startCluster(site: InProcessCluster, ports: Ports) {
@@ -35,7 +36,7 @@ async function flipBit(node: RunningNode): Promise<void> {
   machine[HISTORY].state.records.get(keyFromText("balance")!)!.value[0]! ^= 8;
 }
 
-Deno.test("an outvoted node is fenced, and recover still finds its data", async () => {
+heavy.test("an outvoted node is fenced, and recover still finds its data", async () => {
   using ports = new Ports();
   await using site = new InProcessCluster();
   const { n1, n3, startThird } = await startCluster(site, ports);
@@ -64,7 +65,7 @@ Deno.test("an outvoted node is fenced, and recover still finds its data", async 
   assertEquals((await site.connect(recovered).get("balance"))?.value, 100);
 });
 
-Deno.test("two members that differ both serve, until the third decides", async () => {
+heavy.test("two members that differ both serve, until the third decides", async () => {
   using ports = new Ports();
   await using site = new InProcessCluster();
   const { n1, n2, n3, startThird } = await startCluster(site, ports);
@@ -80,7 +81,7 @@ Deno.test("two members that differ both serve, until the third decides", async (
   assertEquals((await site.connect(n1).get("balance"))?.value, 100);
 });
 
-Deno.test("the advice in a dispute keeps the sound side, although the leader is wrong", async () => {
+heavy.test("the advice in a dispute keeps the sound side, although the leader is wrong", async () => {
   using ports = new Ports();
   await using site = new InProcessCluster();
   const { n1, n2, n3, startThird } = await startCluster(site, ports);

@@ -10,6 +10,7 @@ import { Ports } from "../../support/harness/ports.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { JournalMachine } from "../../support/journal_machine.ts";
 import { LinkedNodes } from "../../support/linked_nodes.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** Writes keys through n1, some before a snapshot and some after it, and stops all nodes. */
 async function writeAndStop(nodes: LinkedNodes): Promise<number> {
@@ -25,7 +26,7 @@ async function writeAndStop(nodes: LinkedNodes): Promise<number> {
 }
 
 // [Q-13]
-Deno.test("after a clean stop a node serves all that it had, alone", async () => {
+heavy.test("after a clean stop a node serves all that it had, alone", async () => {
   await using nodes = await LinkedNodes.start();
   const revision = await writeAndStop(nodes);
   for (let starts = 0; starts < 2; starts++) {
@@ -41,7 +42,7 @@ Deno.test("after a clean stop a node serves all that it had, alone", async () =>
 });
 
 // [Q-13]
-Deno.test("a node without a record refuses until it has caught up, but names its members", async () => {
+heavy.test("a node without a record refuses until it has caught up, but names its members", async () => {
   await using nodes = await LinkedNodes.start();
   await writeAndStop(nodes);
   await Deno.remove(`${nodes.directoryOf("n1")}/${APPLIED_RECORD_NAME}`);

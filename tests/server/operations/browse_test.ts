@@ -16,6 +16,7 @@ import { Scan } from "../../../server/operations/browse/scan.ts";
 import { assertDeclared } from "../response_schema.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
+import { heavy } from "../../support/heavy.ts";
 
 type Query = Readonly<Record<string, string | number | boolean>>;
 type Write = readonly [key: string, value: string | null];
@@ -61,7 +62,7 @@ async function storeAfter(all: readonly Write[]) {
   return { ...app, get, list, pages, pagesBack };
 }
 
-Deno.test("the pages of a folder have each key or its folder once, with exact counts at any revision", () =>
+heavy.test("the pages of a folder have each key or its folder once, with exact counts at any revision", () =>
   fc.assert(
     fc.asyncProperty(writes, scopes, text(1, 2), async (all, scope, delimiter) => {
       const store = await storeAfter(all);
@@ -80,7 +81,7 @@ Deno.test("the pages of a folder have each key or its folder once, with exact co
     RUNS,
   ));
 
-Deno.test("a search finds the keys, and on request the values, that contain a text", () =>
+heavy.test("a search finds the keys, and on request the values, that contain a text", () =>
   fc.assert(
     fc.asyncProperty(writes, scopes, text(1, 2), async (all, scope, contains) => {
       const store = await storeAfter(all);
@@ -96,7 +97,7 @@ Deno.test("a search finds the keys, and on request the values, that contain a te
     RUNS,
   ));
 
-Deno.test("a folder and a search have the same pages in both directions", () =>
+heavy.test("a folder and a search have the same pages in both directions", () =>
   fc.assert(
     fc.asyncProperty(writes, scopes, text(1, 2), fc.boolean(), async (all, scope, part, flag) => {
       const { pages, pagesBack } = await storeAfter(all);
@@ -108,7 +109,7 @@ Deno.test("a folder and a search have the same pages in both directions", () =>
     RUNS,
   ));
 
-Deno.test("sizes are the sums over a list, and the largest children come first", () =>
+heavy.test("sizes are the sums over a list, and the largest children come first", () =>
   fc.assert(
     fc.asyncProperty(writes, scopes, fc.integer({ min: 1, max: 4 }), async (all, scope, limit) => {
       const store = await storeAfter(all);
@@ -206,7 +207,7 @@ Deno.test("a page may follow a key of Deno KV that is longer than other keys", a
   assertEquals((await store.get("search", { startAfter, contains: "b" })).items.length, 1);
 });
 
-Deno.test("a difference names each key once that two lists disagree on", () =>
+heavy.test("a difference names each key once that two lists disagree on", () =>
   fc.assert(
     fc.asyncProperty(writes, scopes, revisions, async (all, { prefix, revision: one }, other) => {
       const store = await storeAfter(all);

@@ -8,6 +8,7 @@ import { checkMembersFit } from "../../../server/service/requests/refusals.ts";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { heavy } from "../../support/heavy.ts";
 
 Deno.test("a node accepts the cursors that it makes of the longest keys", async () => {
   await using site = new InProcessCluster();
@@ -57,7 +58,7 @@ Deno.test("the transaction with the largest command is applied, and is there aft
   assertEquals((await site.connect(await site.start()).get("a"))?.value === value, true);
 });
 
-Deno.test("commands and results that no message holds end no node", async () => {
+heavy.test("commands and results that no message holds end no node", async () => {
   using directory = new TemporaryDirectory();
   using ports = new Ports();
   await using owned = new AsyncDisposableStack();

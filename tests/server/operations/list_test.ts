@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import type { ListAnswer } from "@raftkv/core/api";
 import { type AppUnderTest, appUnderTest, assertFailure } from "../app_under_test.ts";
+import { heavy } from "../../support/heavy.ts";
 
 async function withKeys(keys: readonly string[]): Promise<AppUnderTest> {
   const app = appUnderTest();
@@ -57,7 +58,7 @@ Deno.test("pages of any size join to the whole list, each key once", async () =>
   }
 });
 
-Deno.test("a list shows 100 items if not told otherwise, and 1,000 at the most", async () => {
+heavy.test("a list shows 100 items if not told otherwise, and 1,000 at the most", async () => {
   const app = await withKeys(Array.from({ length: 1_005 }, (_, i) => `k${i}`));
   assertEquals((await page(app, "")).items.length, 100);
   assertEquals((await page(app, "limit=1000")).items.length, 1_000);

@@ -9,6 +9,7 @@ import { ROUTES, SOCKET_OPERATIONS } from "../../../server/operations/routes.ts"
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { assertDeclared } from "../response_schema.ts";
 import { sampleRequest } from "../sample_requests.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const { OPERATION_NAMES, specOf } = api;
 
@@ -76,7 +77,7 @@ const REQUESTS = [
   }),
 ];
 
-Deno.test("each route needs the permission that the table declares, and no other", async () => {
+heavy.test("each route needs the permission that the table declares, and no other", async () => {
   await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
   const assertOpens = async (token: string, granted: readonly string[]) => {

@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import type { ListAnswer } from "@raftkv/core/api";
 import { type AppUnderTest, appUnderTest, assertFailure } from "../app_under_test.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const NDJSON = { headers: { accept: "application/x-ndjson" } };
 const RAW = { headers: { accept: "application/octet-stream" } };
@@ -163,7 +164,7 @@ Deno.test("a range of the past is counted as it was", async () => {
   assertEquals(count, 1_000);
 });
 
-Deno.test("a big range streams as lines, whole and of one revision", async () => {
+heavy.test("a big range streams as lines, whole and of one revision", async () => {
   const app = await withKeys(Array.from({ length: 1_500 }, (_, i) => `k${i}`));
   const answer = await app.request("/v1/kv?prefix=k", NDJSON);
   assertEquals(answer.headers.get("content-type"), "application/x-ndjson");

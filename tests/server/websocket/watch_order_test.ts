@@ -9,6 +9,7 @@ import type { WatchSession } from "../../../server/service/watches/range_watch.t
 import { spendBudget } from "../../support/spent_budget.ts";
 import { FakeService } from "../fake_service.ts";
 import { turnsUntil, WatchingClient } from "./watching_client.ts";
+import { heavy } from "../../support/heavy.ts";
 
 interface Subject {
   readonly id: number;
@@ -49,7 +50,7 @@ function received({ id, client }: Subject): number[] {
 }
 
 for (let seed = 1; seed <= 20; seed++) {
-  Deno.test(`watches beside each other each get all, once and in order (seed ${seed})`, async () => {
+  heavy.test(`watches beside each other each get all, once and in order (seed ${seed})`, async () => {
     const random = pcg32(BigInt(seed));
     const draw = (count: number) => Math.floor(random() * count);
     const oneOf = <Item>(items: readonly Item[]) => items[draw(items.length)]!;

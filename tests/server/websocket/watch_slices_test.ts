@@ -18,6 +18,7 @@ import type { FakeService } from "../fake_service.ts";
 import { onEachSlice, spendBudget } from "../../support/spent_budget.ts";
 import { ManualClock } from "../../support/host.ts";
 import { turnsUntil, WatchingClient } from "./watching_client.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const KEYS = LIMITS.commitRangeKeysMax;
 const RANGE = { start: "k" as Key, end: prefixEnd("k" as Key) };
@@ -221,7 +222,7 @@ Deno.test("no slice of a message writes two large values", () => {
   assertEquals(versions, [[3, 2], [5, 4]]);
 });
 
-Deno.test("no bookmark tells of a revision whose message is still being made", async () => {
+heavy.test("no bookmark tells of a revision whose message is still being made", async () => {
   const { service } = appUnderTest();
   const revision = await deleteThousands(service);
   const clock = new ManualClock();

@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { Explorer, INITIAL_STATES, type Mark, type StartName } from "@raftkv/sim/explore";
+import { heavy } from "../../support/heavy.ts";
 
 /** Bounds of each search here; `deno task stress explore` goes on from there. */
 const DEPTHS: Readonly<Record<StartName, number>> = { new: 9, led: 6, torn: 4, back: 5 };
@@ -13,7 +14,7 @@ const marks = new Map<Mark, number>();
 
 for (const start of Object.keys(INITIAL_STATES) as StartName[]) {
   const depth = DEPTHS[start];
-  Deno.test(`no ${depth} events break a rule, in any order: ${INITIAL_STATES[start]}`, () => {
+  heavy.test(`no ${depth} events break a rule, in any order: ${INITIAL_STATES[start]}`, () => {
     const search = explorer(start, depth);
     const { violation, ...report } = search.run();
     assertEquals(violation && search.tell(violation.path).join("\n"), null);
@@ -24,7 +25,7 @@ for (const start of Object.keys(INITIAL_STATES) as StartName[]) {
   });
 }
 
-Deno.test("a search reaches the situations of all rules", () => {
+heavy.test("a search reaches the situations of all rules", () => {
   const missing = ([
     "a node is elected",
     "entries are cut from a log",

@@ -2,6 +2,7 @@ import { assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { checkHistory } from "@raftkv/sim/history";
 import { generateHistory, type HistoryPlan } from "../../support/kv_histories.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const plans = (unknownRate: number): fc.Arbitrary<HistoryPlan> =>
   fc.record({
@@ -28,7 +29,7 @@ Deno.test("a history of the real state machine is accepted, with the log it came
   );
 });
 
-Deno.test("a history without unknown outcomes and leases needs no log to be accepted", () => {
+heavy.test("a history without unknown outcomes and leases needs no log to be accepted", () => {
   fc.assert(
     fc.property(plans(0), (plan) => {
       const { history } = generateHistory({ ...plan, hasLeases: false });
@@ -39,7 +40,7 @@ Deno.test("a history without unknown outcomes and leases needs no log to be acce
   );
 });
 
-Deno.test("with the log, the search need not guess what became of unknown outcomes", () => {
+heavy.test("with the log, the search need not guess what became of unknown outcomes", () => {
   fc.assert(
     fc.property(plans(0.6), (plan) => {
       const { history, journal } = generateHistory({ ...plan, operations: 80 });
@@ -50,7 +51,7 @@ Deno.test("with the log, the search need not guess what became of unknown outcom
   );
 });
 
-Deno.test("without a log, what a request without an answer may explain is undecided, and never refused", () => {
+heavy.test("without a log, what a request without an answer may explain is undecided, and never refused", () => {
   fc.assert(
     fc.property(plans(0.4), (plan) => {
       const { history } = generateHistory({ ...plan, hasLeases: false });

@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { pcg32 } from "@raftkv/core";
 import { linearize, type Model, type Operation, type Outcome } from "@raftkv/sim/history";
+import { heavy } from "../../support/heavy.ts";
 
 /** A register that holds 0 at first. */
 type Request =
@@ -111,7 +112,7 @@ function isExplanation(order: readonly Register[]): boolean {
   });
 }
 
-Deno.test("the search agrees with trying every order, on every history of up to three operations", () => {
+heavy.test("the search agrees with trying every order, on every history of up to three operations", () => {
   const seen = { linearizable: 0, refused: 0 };
   for (let count = 1; count <= 3; count++) {
     for (const moments of interleavings(count)) {

@@ -11,6 +11,7 @@ import {
   precedes,
 } from "@raftkv/sim/history";
 import { generateHistory } from "../../support/kv_histories.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** Makes an account wrong; null if this one offers no opportunity. */
 type Mutate = (account: Required<Pick<HistoryAccount, "history" | "journal">>, random: Random) =>
@@ -148,7 +149,7 @@ const MUTATIONS: Readonly<Record<string, Mutate>> = {
 };
 
 for (const [what, mutate] of Object.entries(MUTATIONS)) {
-  Deno.test(`a history is refused with ${what}`, () => {
+  heavy.test(`a history is refused with ${what}`, () => {
     let mutated = 0;
     fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 1, max: 4 }), (seed, clients) => {

@@ -4,6 +4,7 @@ import { pcg32, type Random } from "@raftkv/core";
 import type { Key, KvEvent, KvStateMachine } from "@raftkv/core/kv";
 import { checkHistory, type WatchedMessage, type WatchRecord } from "@raftkv/sim/history";
 import { type GeneratedHistory, generateHistory } from "../../support/kv_histories.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** Makes what a watch was told wrong; null if there is no opportunity. */
 type Mutate = (messages: readonly WatchedMessage[], random: Random) => WatchedMessage[] | null;
@@ -74,7 +75,7 @@ Deno.test("a watch that is told everything once and in order is accepted", () =>
 });
 
 for (const [what, mutate] of Object.entries(MUTATIONS)) {
-  Deno.test(`a watch is refused that ${what}`, () => {
+  heavy.test(`a watch is refused that ${what}`, () => {
     forAll((generated, random) => {
       const watch = watchOf(generated.machine, random);
       const messages = mutate(watch.messages, random);

@@ -6,6 +6,7 @@ import { DATA, type Machine } from "../../../sim/nodes/site/machine.ts";
 import type { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
 import { IO_ERROR } from "../../../sim/nodes/world/drive.ts";
 import { withThreeNodes } from "./three_nodes.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const STOP_MS_MAX = 3_000;
 
@@ -24,7 +25,7 @@ function stopOnFailingDisk(
   ]);
 }
 
-Deno.test("a leader whose disk fails while it hands over ends with that error", async () => {
+heavy.test("a leader whose disk fails while it hands over ends with that error", async () => {
   for (const soundSyncs of [0, 1]) {
     await withThreeNodes(async (site) => {
       assertStringIncludes(await stopOnFailingDisk(site, site.leader!, { soundSyncs }), IO_ERROR);
@@ -38,13 +39,13 @@ Deno.test("a follower that cannot record its state at its stop ends with that er
     assertStringIncludes(await stopOnFailingDisk(site, follower), IO_ERROR);
   }));
 
-Deno.test("a member catches up with an idle leader whose snapshot is damaged", () =>
+heavy.test("a member catches up with an idle leader whose snapshot is damaged", () =>
   withThreeNodes(async ({ world }, storm) => {
     await storm.finish(ROTTEN_SNAPSHOT.name, ROTTEN_SNAPSHOT.run);
     assert(world.marks.count("a leader replaces its damaged snapshot") > 0);
   }));
 
-Deno.test("a member that has joined gets a snapshot, although damage took its list of members", () =>
+heavy.test("a member that has joined gets a snapshot, although damage took its list of members", () =>
   withThreeNodes(({ members }, storm) =>
     storm.finish("damage", async (job) => {
       const joiner = [...members].at(-1)!;

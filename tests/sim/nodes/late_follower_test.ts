@@ -5,8 +5,9 @@ import { Failure } from "../../../sim/nodes/clients/store_client.ts";
 import { orFailure } from "../../../sim/nodes/operator/operator.ts";
 import type { Cut } from "../../../sim/nodes/world/network.ts";
 import { withThreeNodes } from "./three_nodes.ts";
+import { heavy } from "../../support/heavy.ts";
 
-Deno.test("a follower waits for a revision that is on its way, and refuses one that is not", () =>
+heavy.test("a follower waits for a revision that is on its way, and refuses one that is not", () =>
   withThreeNodes(async ({ world, network, leader, members }, { operator }) => {
     const follower = [...members].find((machine) => machine !== leader)!;
     const reads = {

@@ -7,11 +7,12 @@ import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
 import { remove, shutDown } from "../../../sim/nodes/operator/repair.ts";
 import type { Machine } from "../../../sim/nodes/site/machine.ts";
 import { withThreeNodes } from "./three_nodes.ts";
+import { heavy } from "../../support/heavy.ts";
 
 /** The node asks for the members at its start and every two seconds. */
 const BETWEEN_REQUESTS_MS = 6_300;
 
-Deno.test("a removed member exits, although a member links with it before it has asked", () =>
+heavy.test("a removed member exits, although a member links with it before it has asked", () =>
   withThreeNodes((site, storm) =>
     storm.finish("clone", async (job) => {
       const { world, network } = site;

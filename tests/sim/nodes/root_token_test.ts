@@ -10,6 +10,7 @@ import { planOf } from "../../../sim/nodes/run.ts";
 import { type Application, STORE } from "../../../sim/nodes/site/application.ts";
 import { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
 import { World } from "../../../sim/nodes/world/world.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const SEEDS = 6;
 const SETTLE_MS = 5_000;
@@ -47,7 +48,7 @@ async function inEachSeed(script: (site: VirtualCluster) => Promise<void>): Prom
   }
 }
 
-Deno.test("the revision that closes a new cluster has a time, although a link opens late", () =>
+heavy.test("the revision that closes a new cluster has a time, although a link opens late", () =>
   inEachSeed(async (site) => {
     await startApart(site, 900);
     site.endFaults();
@@ -58,7 +59,7 @@ Deno.test("the revision that closes a new cluster has a time, although a link op
     assert(timeMs !== undefined, "Revision 2 has no time");
   }));
 
-Deno.test("a new cluster closes although a partition holds its version back", async () => {
+heavy.test("a new cluster closes although a partition holds its version back", async () => {
   let heldBack = 0;
   await inEachSeed(async (site) => {
     await startApart(site, SETTLE_MS);

@@ -2,8 +2,9 @@
 
 import { slow } from "../../support/needs.ts";
 import { runSeeds } from "./run_seeds.ts";
+import { heavy } from "../../support/heavy.ts";
 
-Deno.test("the nodes of a program's own machine keep their promises", () =>
+heavy.test("the nodes of a program's own machine keep their promises", () =>
   runSeeds("machine", 1, 2));
 
 slow.test("they keep them in further seeds", () => runSeeds("machine", 3, 50));

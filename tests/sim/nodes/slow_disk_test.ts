@@ -24,6 +24,7 @@ import type { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts"
 import { Process } from "../../../sim/nodes/world/process.ts";
 import { STAGED_SNAPSHOT_NAME } from "../../../storage/snapshot/snapshot_header.ts";
 import { withThreeNodes } from "./three_nodes.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const USUAL_SIZES = { segmentBytes: LIMITS.segmentBytesMax, snapshotLogBytes: 2 ** 24 };
 const { signal } = new AbortController();
@@ -63,7 +64,7 @@ function troublesOf({ run }: Machine): ReadonlySet<unknown> {
 }
 
 for (const joiners of [0, 2]) {
-  Deno.test(`syncs of 1.2 s fail no request and cause no election, with ${joiners} followers`, () =>
+  heavy.test(`syncs of 1.2 s fail no request and cause no election, with ${joiners} followers`, () =>
     withThreeNodes(async ({ members, store }, { operator }) => {
       const { term } = store;
       setSyncs(members, 1_200);
@@ -75,7 +76,7 @@ for (const joiners of [0, 2]) {
     }, { ...USUAL_SIZES, joiners }));
 
   // [E-20]
-  Deno.test(`a stall of all disks for 30 s ends no lease of 2 s, with ${joiners} followers`, () =>
+  heavy.test(`a stall of all disks for 30 s ends no lease of 2 s, with ${joiners} followers`, () =>
     withThreeNodes(async ({ members, leader, store }, { operator }) => {
       const { term } = store;
       const curl = operator.curl(leader!, 10_000);
@@ -89,7 +90,7 @@ for (const joiners of [0, 2]) {
     }, { joiners }));
 }
 
-Deno.test("the leadership moves on request while all syncs take 1.2 s", () =>
+heavy.test("the leadership moves on request while all syncs take 1.2 s", () =>
   withThreeNodes(async (site, { operator }) => {
     const former = site.leader!;
     const [target] = followersOf(site);
@@ -123,7 +124,7 @@ Deno.test("such a write waits for its session only within its timeout", () =>
     assertAlmostEquals(world.nowMs - startMs, 500, 100);
   }, { ...USUAL_SIZES, joiners: 0 }));
 
-Deno.test("a member heals under writes while all syncs take 1.2 s", () =>
+heavy.test("a member heals under writes while all syncs take 1.2 s", () =>
   withThreeNodes(async (site, storm) => {
     const lost = followersOf(site)[0]!;
     setSyncs(site.members, 1_200);
@@ -134,7 +135,7 @@ Deno.test("a member heals under writes while all syncs take 1.2 s", () =>
     });
   }, USUAL_SIZES));
 
-Deno.test("a disk that hangs is not given each copy of a chunk that the leader repeats", () =>
+heavy.test("a disk that hangs is not given each copy of a chunk that the leader repeats", () =>
   withThreeNodes(async (site, { operator }) => {
     const { drive, run } = followersOf(site)[0]!;
     drive.extraMs = Infinity;
@@ -153,7 +154,7 @@ Deno.test("a disk that hangs is not given each copy of a chunk that the leader r
     assertLess(createdFiles, 12);
   }, { snapshotLogBytes: 2_000 }));
 
-Deno.test("a disk that hangs while it installs a snapshot is reported", () =>
+heavy.test("a disk that hangs while it installs a snapshot is reported", () =>
   withThreeNodes(async (site, { operator }) => {
     const follower = followersOf(site)[0]!;
     await follower.stop();
@@ -169,7 +170,7 @@ Deno.test("a disk that hangs while it installs a snapshot is reported", () =>
   }, { snapshotLogBytes: 2_000 }));
 
 for (const role of ["follower", "leader"]) {
-  Deno.test(`watches and waiting calls of each interface leave a ${role} whose disk hangs`, () =>
+  heavy.test(`watches and waiting calls of each interface leave a ${role} whose disk hangs`, () =>
     withThreeNodes(async (site, { operator }) => {
       const { world, members } = site;
       const [follower, sound] = followersOf(site) as [Machine, Machine];
@@ -244,7 +245,7 @@ async function startRoamingWatches(operator: Operator, home: Machine): Promise<S
   return seen;
 }
 
-Deno.test("health, metrics and logs name two hung disks, and the leader still serves reads", () =>
+heavy.test("health, metrics and logs name two hung disks, and the leader still serves reads", () =>
   withThreeNodes(async (site, { operator }) => {
     const leader = site.leader!;
     const followers = followersOf(site);
@@ -276,7 +277,7 @@ Deno.test("health, metrics and logs name two hung disks, and the leader still se
     assertEquals(await problemsOf(operator), []);
   }));
 
-Deno.test("a sound cluster reports no stall while it idles, is busy or takes snapshots", () =>
+heavy.test("a sound cluster reports no stall while it idles, is busy or takes snapshots", () =>
   withThreeNodes(async ({ world, members, leader }, { operator }) => {
     await world.sleep(10_000);
     const requests = sendRequests(operator, { machines: [...members], durationMs: 10_000 });
@@ -287,7 +288,7 @@ Deno.test("a sound cluster reports no stall while it idles, is busy or takes sna
     assertEquals([...members].flatMap(({ run }) => run!.troubles), []);
   }, { snapshotLogBytes: 2_000 }));
 
-Deno.test("followers serve reads and are ready while a round trip to the leader takes 300 ms", () =>
+heavy.test("followers serve reads and are ready while a round trip to the leader takes 300 ms", () =>
   withThreeNodes(async (site, { operator }) => {
     const machines = followersOf(site);
     site.network.delaysMs.set(site.leader!.address, 145);

@@ -1,8 +1,9 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { loseData } from "../../../sim/nodes/operator/repair.ts";
 import { withThreeNodes } from "./three_nodes.ts";
+import { heavy } from "../../support/heavy.ts";
 
-Deno.test("an emptied founder waits for old peers that take 5 s to look it up, and heals", () =>
+heavy.test("an emptied founder waits for old peers that take 5 s to look it up, and heals", () =>
   withThreeNodes(({ members, network }, storm) =>
     storm.finish("healing", async (job) => {
       const founder = [...members][0]!;
@@ -15,7 +16,7 @@ Deno.test("an emptied founder waits for old peers that take 5 s to look it up, a
     })
   ));
 
-Deno.test("a node that restarts does not pass its check for a clone while its lookup is pending", () =>
+heavy.test("a node that restarts does not pass its check for a clone while its lookup is pending", () =>
   withThreeNodes(async ({ members, network, world }) => {
     const machine = [...members][2]!;
     await machine.stop();

@@ -9,6 +9,7 @@ import { fieldsOf } from "../../../transport/tls/der.ts";
 import { SEARCH_LIMITS } from "../../../transport/tls/path_search.ts";
 import { peerChainOf } from "../../../transport/tls/peer_chain.ts";
 import { Trust, VERDICTS_MAX } from "../../../transport/tls/trust.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const ca = createAuthority();
 const { cert } = issue(ca.key, { name: "n1", hosts: ["kv.test"], days: 4_000 });
@@ -53,7 +54,7 @@ Deno.test("a verdict for one role or host does not count for another", () => {
   assertEquals(["kv.test", "other.test"].map(kindAt), ["accepted", "refused"]);
 });
 
-Deno.test("the remembered verdicts are bounded, and a stranger adds none", () => {
+heavy.test("the remembered verdicts are bounded, and a stranger adds none", () => {
   const trust = new Trust(cert);
   reasonOf(trust, [root]);
   assertEquals(trust.counts.verdicts, 0);

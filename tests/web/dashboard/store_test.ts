@@ -17,13 +17,14 @@ import { queuesOf } from "../../../web/dashboard/leases/queues.ts";
 import { coveredParts } from "../../../web/dashboard/permissions.ts";
 import { hrefOfKey, parseRoute } from "../../../web/dashboard/route.ts";
 import { appUnderTest } from "../../server/app_under_test.ts";
+import { heavy } from "../../support/heavy.ts";
 
 const stored = (encoding: Encoding) => (text: string) => ({
   bytes: new TextEncoder().encode(text),
   encoding,
 });
 
-Deno.test("a value that is edited without a change is stored as it was", async () => {
+heavy.test("a value that is edited without a change is stored as it was", async () => {
   const { put, request } = appUnderTest();
   const values = fc.oneof(
     fc.string({ unit: fc.constantFrom(...'a"\\\r\n\t\0\ufeff\u202e') }).map(stored("text")),

@@ -17,6 +17,7 @@ import {
 } from "../../../web/playground/scenarios/conditions.ts";
 import { LESSONS } from "../../../web/playground/scenarios/lessons.ts";
 import { whatIf } from "../../../web/playground/scenarios/what_if.ts";
+import { heavy } from "../../support/heavy.ts";
 
 function runOf(script: Script): Run {
   return new Run({
@@ -106,7 +107,7 @@ Deno.test("a dropped message does not arrive, and the leader sends it again", ()
   );
 });
 
-Deno.test("no sequence of actions breaks a rule or raises a false alarm", () => {
+heavy.test("no sequence of actions breaks a rule or raises a false alarm", () => {
   const actions = [
     ...["write A", "write A", "read A", "stale-read A", "kill A", "restart A", "restart A"],
     ...["pause A", "resume A", "resume A", "timeout A", "clock A 4", "clock A 0.25", "clock A 1"],

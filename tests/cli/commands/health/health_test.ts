@@ -10,6 +10,7 @@ import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts
 import { until } from "../../../support/harness/until.ts";
 import { Hosts, IDS } from "../../../server/membership/hosts.ts";
 import { raftkv } from "../../fake_surroundings.ts";
+import { heavy } from "../../../support/heavy.ts";
 
 Deno.test("health does not say ok while the memory quota is full, and fails if asked to", async () => {
   await using kv = await RaftKV.open({
@@ -30,7 +31,7 @@ Deno.test("health does not say ok while the memory quota is full, and fails if a
   assertEquals([await codeOn("critical"), await codeOn("warning"), await codeOn("x")], [0, 1, 2]);
 });
 
-Deno.test("health lists a node's findings, which need a token and fail it only with a flag", async () => {
+heavy.test("health lists a node's findings, which need a token and fail it only with a flag", async () => {
   await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.tls, ...site.closed });
   const health = (...flags: string[]) =>
@@ -67,7 +68,7 @@ Deno.test("health does not say ok of a leader that has not noticed the loss of i
   assertEquals([code, stdout.split("  ")[1]], [1, "refuses writes (no leader)"]);
 });
 
-Deno.test("any node knows the disks and certificates of all", async () => {
+heavy.test("any node knows the disks and certificates of all", async () => {
   await using hosts = new Hosts();
   await hosts.found("key", IDS);
   const client = hosts.client("n1");

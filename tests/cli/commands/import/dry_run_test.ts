@@ -4,6 +4,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { Ports } from "../../../support/harness/ports.ts";
 import { raftkv } from "../../fake_surroundings.ts";
 import { withNode, withToken } from "../../in_process_node.ts";
+import { heavy } from "../../../support/heavy.ts";
 
 const ENV = { files: { ".env": "DB_HOST=pg\nDEBUG=1\n" } };
 
@@ -36,7 +37,7 @@ Deno.test("a dry run names the values that the real run replaces, on standard er
     );
   }));
 
-Deno.test("a dry run stops where the real run stops, and the advised --skip gets past that", () =>
+heavy.test("a dry run stops where the real run stops, and the advised --skip gets past that", () =>
   withNode(async ({ kv, command }) => {
     const nested = (depth: number) => "[".repeat(depth) + "]".repeat(depth);
     const text = (length: number, part = "x") => `"${part.repeat(length)}"`;
@@ -93,7 +94,7 @@ Deno.test("a dry run tells what the token forbids, and what it could not check",
     }
   }));
 
-Deno.test("a dry run predicts a full store", () =>
+heavy.test("a dry run predicts a full store", () =>
   withNode(async ({ command }) => {
     const linesOf = (count: number) =>
       Array.from({ length: count }, (_, at) => `k${at}=${"x".repeat(500_000)}\n`).join("");

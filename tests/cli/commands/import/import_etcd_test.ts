@@ -15,6 +15,7 @@ import { Gateway } from "../../../support/etcd/gateway.ts";
 import { ETCD, ETCDCTL, Servers } from "../../../support/etcd/servers.ts";
 import { needs } from "../../../support/needs.ts";
 import { FakeSurroundings, type Given, raftkv } from "../../fake_surroundings.ts";
+import { heavy } from "../../../support/heavy.ts";
 
 const [HOLDER, WAITER] = ["4611686018427387905", "255"];
 const PLAIN_KEYS = 304;
@@ -56,7 +57,7 @@ async function twoNodes(site: InProcessCluster, owned: DisposableStack) {
   return { source, target, args };
 }
 
-Deno.test("an import copies keys, leases and the order of locks, above the source's revision", async () => {
+heavy.test("an import copies keys, leases and the order of locks, above the source's revision", async () => {
   await using site = new InProcessCluster();
   using owned = new DisposableStack();
   const { source, target, args } = await twoNodes(site, owned);

@@ -5,6 +5,7 @@ import type { RunningNode } from "@raftkv/server";
 import { until } from "../../../support/harness/until.ts";
 import { HASTY, inRole, members, Nodes } from "../../../server/membership/joining_nodes.ts";
 import { raftkv, type Ran } from "../../fake_surroundings.ts";
+import { heavy } from "../../../support/heavy.ts";
 
 interface Gateway {
   /** Whether the first change reaches the node. */
@@ -91,7 +92,7 @@ Deno.test("the members of another store do not confirm a change", async () => {
   assertEquals([code, stdout], [3, ""]);
 });
 
-Deno.test("a member reports its own removal", async () => {
+heavy.test("a member reports its own removal", async () => {
   await using nodes = new Nodes();
   const first = await nodes.start("a");
   for (const name of ["b", "c"]) {

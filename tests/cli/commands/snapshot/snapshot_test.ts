@@ -8,6 +8,7 @@ import { Ports } from "../../../support/harness/ports.ts";
 import { until } from "../../../support/harness/until.ts";
 import { raftkv } from "../../fake_surroundings.ts";
 import { withNode } from "../../in_process_node.ts";
+import { heavy } from "../../../support/heavy.ts";
 
 const KEYS = 600;
 
@@ -56,7 +57,7 @@ Deno.test("save and inspect print the SHA-256 of the whole file", () =>
     })
   ));
 
-Deno.test("a backup restored for three members is a cluster in which everything is there", () =>
+heavy.test("a backup restored for three members is a cluster in which everything is there", () =>
   withFolder(async (folder) => {
     const { file, clusterId } = await saved(folder);
     using ports = new Ports();
@@ -97,7 +98,7 @@ Deno.test("a backup restored for three members is a cluster in which everything 
     }
   }));
 
-Deno.test("inspect tells what is in a backup, and refuses one that is not whole", () =>
+heavy.test("inspect tells what is in a backup, and refuses one that is not whole", () =>
   withFolder(async (folder) => {
     const { file, clusterId } = await saved(folder);
     const { code, stdout } = await raftkv(["snapshot", "inspect", file, "--json"]);
@@ -228,7 +229,7 @@ Deno.test("each node that is asked writes a snapshot now, though none is due", (
     assert(files.some(({ name }) => /^snapshot-\d+\.bin$/.test(name)), "it is on disk");
   }));
 
-Deno.test("asked for a snapshot again, each node frees the log that the last one covers", () =>
+heavy.test("asked for a snapshot again, each node frees the log that the last one covers", () =>
   withFolder(async (folder) => {
     await using stack = new AsyncDisposableStack();
     using ports = new Ports();

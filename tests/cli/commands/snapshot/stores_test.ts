@@ -9,6 +9,7 @@ import { until } from "../../../support/harness/until.ts";
 import { Hosts, IDS } from "../../../server/membership/hosts.ts";
 import { raftkv } from "../../fake_surroundings.ts";
 import { withNode } from "../../in_process_node.ts";
+import { heavy } from "../../../support/heavy.ts";
 
 const [A, B] = ["a".repeat(16), "b".repeat(16)];
 
@@ -140,7 +141,7 @@ Deno.test("the remedies of an empty store beside backups restore the data and en
   await until("no finding", async () => (await restored.findings()).length === 0);
 });
 
-Deno.test("a node without a majority gives a stale backup to a valid token, and marks it", async () => {
+heavy.test("a node without a majority gives a stale backup to a valid token, and marks it", async () => {
   await using hosts = new Hosts();
   const { site } = hosts;
   await hosts.found("key", IDS);

@@ -7,6 +7,7 @@ import { undoWarning } from "../../../../cli/commands/sync/undo.ts";
 import { FakeSink } from "../../fake_surroundings.ts";
 import { withNode } from "../../in_process_node.ts";
 import { answering, contentsOf, folderOf, manyFiles } from "./sources.ts";
+import { heavy } from "../../../support/heavy.ts";
 
 const WRITES: Readonly<Record<string, (kv: Kv) => Promise<unknown>>> = {
   "changes a key that was equal": (kv) => kv.put("shop/k0", "theirs"),
@@ -63,7 +64,7 @@ Deno.test("writes to keys that a sync leaves alone are no conflict, and are name
     }
   }));
 
-Deno.test("two jobs of one commit both succeed, and the later offers no undo", () =>
+heavy.test("two jobs of one commit both succeed, and the later offers no undo", () =>
   withNode(async ({ kv, command }) => {
     for (const count of [3, 200]) {
       using folder = folderOf(manyFiles(count));

@@ -4,6 +4,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { outcomeOf } from "../../../support/harness/in_process_cluster.ts";
 import { withNode } from "../../in_process_node.ts";
 import { folderOf, manyFiles, revisionOf } from "./sources.ts";
+import { heavy } from "../../../support/heavy.ts";
 
 const SMALL_STORE = { "quota-bytes": "4MiB" };
 
@@ -26,7 +27,7 @@ Deno.test("--max-delete refuses a plan that deletes more, also in a dry run", ()
     assertEquals([(await sync("--delete --max-delete 2")).code, await kv.count()], [0, 2]);
   }));
 
-Deno.test("a plan that grows the store beyond its quota writes nothing", () =>
+heavy.test("a plan that grows the store beyond its quota writes nothing", () =>
   withNode(async ({ kv, command }) => {
     using large = folderOf(manyFiles(11, "x".repeat(400_000)));
     const review = await command(`sync ${large.path} shop/ --dry-run`);

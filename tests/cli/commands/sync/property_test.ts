@@ -17,6 +17,7 @@ import type { Job } from "../../../../sim/nodes/operator/operator.ts";
 import { withThreeNodes } from "../../../sim/nodes/three_nodes.ts";
 import { slow } from "../../../support/needs.ts";
 import { FakeSurroundings } from "../../fake_surroundings.ts";
+import { heavy } from "../../../support/heavy.ts";
 
 const ROUNDS = 12;
 /** The keys of a small source. All of them fit into the comparisons of one transaction. */
@@ -185,7 +186,7 @@ async function endsOf(seed: number): Promise<string[]> {
   return ends;
 }
 
-Deno.test("a sync that succeeds in a race has made the prefix equal to its source", async () => {
+heavy.test("a sync that succeeds in a race has made the prefix equal to its source", async () => {
   assert((await endsOf(1)).includes("ok"));
 });
 

@@ -2,6 +2,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import type { Given } from "../../fake_surroundings.ts";
 import { withNode, withToken } from "../../in_process_node.ts";
 import { answering, contentsOf, type Files, folderOf, manyFiles, revisionOf } from "./sources.ts";
+import { heavy } from "../../../support/heavy.ts";
 
 Deno.test("each file of a folder is a key, and a second run writes nothing", () =>
   withNode(async ({ kv, command }) => {
@@ -127,7 +128,7 @@ Deno.test("links within the folder are followed, as in a volume of Kubernetes", 
     assertEquals(await contentsOf(kv), { "shop/a": '"1"' });
   }));
 
-Deno.test("a plan is atomic exactly while it fits one transaction", () =>
+heavy.test("a plan is atomic exactly while it fits one transaction", () =>
   withNode(async ({ kv, command }) => {
     const cases = [
       [manyFiles(128), true],

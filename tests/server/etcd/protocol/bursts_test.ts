@@ -18,12 +18,13 @@ import { ManualClock } from "../../../support/host.ts";
 import { onEachSlice, spendBudget } from "../../../support/spent_budget.ts";
 import { hasNoWindows } from "../../flow/take_windows.ts";
 import { ScriptedNode } from "./scripted_node.ts";
+import { heavy } from "../../../support/heavy.ts";
 
 const MIB = 2 ** 20;
 const times = <Item>(length: number, itemAt: (at: number) => Item) =>
   Array.from({ length }, (_, at) => itemAt(at));
 
-Deno.test("a paged list is encoded like a whole one, and a large value in pieces", () => {
+heavy.test("a paged list is encoded like a whole one, and a large value in pieces", () => {
   const large = { key: "large", value: new Uint8Array(500_001).map((_, at) => at % 251) };
   const small = times(9_000, (version) => ({ key: "small", version }));
   for (const pages of [[[], small, [], [large, small[0]!], []], [[]]] as KeyValue[][][]) {
@@ -99,7 +100,7 @@ for (const [name, stall] of Object.entries(STALLS)) {
   });
 }
 
-Deno.test("a burst on one connection waits at its client, over gRPC and the gateway", async () => {
+heavy.test("a burst on one connection waits at its client, over gRPC and the gateway", async () => {
   const put: EtcdService["put"] = ({ value }) =>
     Promise.resolve({ header: { revision: value.length } });
   // The connection may hold 6 MiB.

@@ -1,0 +1,31 @@
+// The quick tests' share of each simulator: a few seeds with a short storm, and a shallow search.
+
+import { assert, assertEquals } from "@std/assert";
+import { Explorer } from "@raftkv/sim/explore";
+import { type SimulatorName, SIMULATORS } from "../../tools/sim/simulators.ts";
+import { failureLines } from "../../tools/sim/text.ts";
+
+const RUNS: Readonly<Record<SimulatorName, { seeds: number; stormMsMax: number }>> = {
+  replicas: { seeds: 4, stormMsMax: 10_000 },
+  nodes: { seeds: 2, stormMsMax: 3_000 },
+  machine: { seeds: 2, stormMsMax: 3_000 },
+  liveness: { seeds: 1, stormMsMax: 3_000 },
+};
+
+for (const simulator of Object.keys(RUNS) as SimulatorName[]) {
+  const { seeds, ...limits } = RUNS[simulator];
+  Deno.test(`short runs of the simulator "${simulator}" break no invariant`, async () => {
+    for (let seed = 1; seed <= seeds; seed++) {
+      const report = await SIMULATORS[simulator].runSeed(seed, limits);
+      assert(report.violation === null, failureLines(simulator, { report, limits }).join("\n"));
+      assert(report.answered > 0, `Seed ${seed} answered no request`);
+    }
+  });
+}
+
+Deno.test("no seven events break a rule of a new cluster, in any order", () => {
+  const bounds = { terms: 2, entries: 2, crashes: 1, reads: 1, states: Infinity };
+  const search = new Explorer({ ...bounds, start: "new", depth: 7 });
+  const { violation, depth } = search.run();
+  assertEquals([violation && search.tell(violation.path).join("\n"), depth], [null, 7]);
+});
