@@ -1,7 +1,10 @@
 // I45: After the faults have ended, all members reach the same revision and the same committed
 // membership. Its voters are exactly the members that the operator expects.
 //
-// I60: A restored or recovered store holds exactly what the old store held at that revision.
+// I60: A store that is restored from a backup, or recovered from one member, holds exactly what the
+// old store held at that revision.
+//
+// Each run checks I45 at its end, and I60 after a disaster.
 //
 // A violation:
 // 1. A follower misses a write during a partition.
@@ -33,7 +36,9 @@ export async function checkAgreement(site: VirtualCluster): Promise<void> {
   const voters = members.map(({ nodeId }) => nodeId).sort().join();
   const agree = () => {
     const views = members.map(viewOf);
-    return views.every((view) => view === views[0] && view.startsWith(`voters ${voters};`));
+    return views.every((view) =>
+      view === views[0] && view.startsWith(`voters ${voters}; committed`)
+    );
   };
   if (await site.world.until(agree, SERVING_MS_MAX)) return;
   const views = members.map((machine) => `${machine.name}: ${viewOf(machine)}`);
@@ -56,6 +61,7 @@ function viewOf({ run }: Machine): string {
 
 /** Reads the keys that clients write only once. */
 export function readWrittenOnce(job: Job): Promise<readonly Entry[]> {
+  // Deno KV writes below the same prefix, whose parts are the names before each slash.
   const prefixes = [WRITTEN_ONCE, storeKeyOf(WRITTEN_ONCE.split("/").slice(0, -1))];
   return job.retry(
     "a list",
