@@ -32,6 +32,7 @@ export function effectOf(
   { records, revision }: ModelSnapshot,
 ): ReadonlyMap<Key, WrittenValue | null> | RefusalReason {
   const effect = new Map<Key, WrittenValue | null>();
+  // A versionstamp has ten bytes: the revision of the write in eight, and then two zeros.
   const versionstamp = (BigInt(revision + 1) << 16n).toString(16).padStart(20, "0");
   const swept: Key[] = [];
   for (const mutation of mutations) {
@@ -39,6 +40,7 @@ export function effectOf(
     switch (mutation.kind) {
       case "set":
       case "set_versionstamped": {
+        // The versionstamp becomes a last part of the key, and a string part is written in quotes.
         const suffix = mutation.kind === "set" ? "" : `'${versionstamp}'`;
         effect.set(key + suffix as Key, { ...mutation.value, expireAtMs: mutation.expireAtMs });
         break;
@@ -69,7 +71,14 @@ export function effectOf(
 
 const U64_END = 1n << 64n;
 
-/** Returns the result of `sum`, `min` or `max` on a stored value, or the reason for refusal. */
+/**
+ * Returns the result of `sum`, `min` or `max` on a stored value, or the reason for refusal.
+ *
+ * - A missing key takes the operand as it is.
+ * - A `KvU64` allows all three. Its sum wraps around, and it has no bounds.
+ * - A number or a bigint allows only `sum`, with an operand and bounds of its own type.
+ * - A bigint may also be added to a `KvU64`, if it fits one and has neither bounds nor clamping.
+ */
 function calculate(
   mutation: ArithmeticMutation,
   stored: EncodedValue | null,

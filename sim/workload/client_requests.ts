@@ -8,7 +8,8 @@
 // The file checks two rules on the way:
 //
 // - I24: A node that serves a read confirmed by a quorum has applied every entry that was committed
-//   before the read began. Reads that allow a leader's lease are exempt.
+//   before the read began. Reads that allow a leader's lease are exempt. Any other read must be
+//   confirmed by a quorum.
 // - I54: A write is refused for the quota only in a run with a small quota, and only if the write
 //   can make the store grow.
 
@@ -223,8 +224,9 @@ export class ClientRequests {
           marks.hit("an answer was given again by another leader");
         }
       }
-      const isLost = call.isUnknown && result.kind === "refused" && INCONCLUSIVE.has(result.reason);
-      this.#end(call, isLost ? null : { kind: "applied", index, result });
+      const isInDoubt = call.isUnknown && result.kind === "refused" &&
+        INCONCLUSIVE.has(result.reason);
+      this.#end(call, isInDoubt ? null : { kind: "applied", index, result });
       return;
     }
     if (end.kind === "failed" && end.reason === "quota_exceeded") {

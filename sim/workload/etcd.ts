@@ -31,6 +31,7 @@ export const ETCD_OPERATIONS: Readonly<
     const keys = client.random() < 0.7 ? only(anyKey(client)) : under(client.oneOf(PREFIXES));
     return { kind: "delete_range", ...keys, ...client.random() < 0.5 ? { prevKv: true } : {} };
   },
+  // A nested transaction.
   commit: (client, depth) => ({ kind: "commit", ...branches(client, depth - 1) }),
 };
 
@@ -45,7 +46,7 @@ export function etcdTransaction(client: KvClient): void {
 
 /**
  * Writes a key and a value of random sizes. It may read them back many times in the same
- * transaction, so that the response comes close to its size limit.
+ * transaction, so that the response comes close to its size limit. The transaction may be nested.
  */
 export function etcdLargePut(client: KvClient): void {
   const { sizes } = client;
@@ -70,6 +71,7 @@ export function etcdLargePut(client: KvClient): void {
 /** Grants a lease with an id that the client chooses: a small, a negative or a very large one. */
 export function etcdGrant(client: KvClient): void {
   const id = anyLeaseId(client);
+  // The store keeps an id that does not fit its own range as an alias.
   const alias = leaseAliasOf(id);
   const ttlMs = client.random() < 0.1
     ? client.sizes.upTo(ETCD_LIMITS.leaseTtlMsMax, 8_000)
@@ -78,7 +80,7 @@ export function etcdGrant(client: KvClient): void {
   client.ask(alias === undefined ? grant : { ...grant, alias });
 }
 
-/** Compacts to a revision near the present one. */
+/** Compacts to a revision near the highest that any client has seen, or a little beyond it. */
 export function etcdCompact(client: KvClient): void {
   const revision = Math.max(0, client.hearsay.revision + 5 - Math.floor(client.random() * 45));
   client.ask({ kind: "etcd_compact", revision });

@@ -58,7 +58,7 @@ export function lockKey(random: Random): Key {
   return keyOf(`lock/${Math.floor(random() * 2)}`);
 }
 
-/** Returns the key that a lock guards. */
+/** Returns the key that the holder of a lock writes. */
 export function guardedKey(lock: Key): Key {
   return keyOf(`guarded/${lock}`);
 }

@@ -1,12 +1,15 @@
 // Reports the events of one process of a real node to the checkers of sim/invariants.
+// `../site/virtual_cluster.ts` creates one for each process that starts.
 //
 // It wraps the methods that the event loop calls, so it sees their true order. A message counts as
 // sent when the transport gets its bytes.
 //
 // Exceptions:
-// - A stray, a clone of a running node and any node after a breach share no log with the members.
-//   Only the checkers that compare a node's messages with its own disk apply to them: I2, I3, and
-//   I19 in `durable_promises.ts`. The ledger of the disk still checks I31 to I35.
+// - Some nodes share no log with the members: a stray, whose directory belongs to another store; a
+//   clone of a running node; and any node after a breach, which is a mistake of the operator that
+//   breaks Raft's assumptions. Only the checkers that compare a node's messages with its own disk
+//   apply to them: I2, I3, and I19 in `durable_promises.ts`. The ledger of the disk still checks
+//   that storage keeps what it has reported as durable (I31 to I35).
 
 import { decodeMessage, encodeMessage } from "@raftkv/core/codec";
 import {
@@ -58,12 +61,14 @@ export class ObservedNode implements ObservableNode {
   ]);
   /**
    * The number of messages of the last turn that need not wait for the disk, and have not left yet.
+   * The event loop sends those first.
    */
   #immediateCount = 0;
 
   constructor(
     { world, begun, store }: {
       readonly world: World;
+      /** The names of the faults and procedures that have begun. */
       readonly begun: ReadonlySet<string>;
       readonly store: Store;
     },

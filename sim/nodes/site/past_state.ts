@@ -2,7 +2,8 @@
 // `../clients/node_checks.ts` compares stale reads and new watches with it (I57).
 //
 // After a clean stop, the node must have every revision that it had applied. After a crash or a
-// failure, it may lack those of the last 1.5 seconds in which its machine had no fault.
+// failure, it may lack those of the last 1.5 seconds in which its machine had no fault. A node records
+// its progress only from time to time, and a fault can keep it from doing so.
 
 import type { DiskLedger } from "../checks/disk_ledger.ts";
 import type { Exit, NodeRun } from "./node_run.ts";
@@ -13,7 +14,7 @@ export class PastState {
    * The record of all writes that storage has reported as durable. Null until a node has run here.
    */
   ledger: DiskLedger | null = null;
-  /** Whether the directory is the copy of one that a fault has damaged. */
+  /** Whether the directory is the copy of a damaged one. The first ledger takes this over. */
   beganDamaged = false;
   #revision: number;
   #isKept = false;
