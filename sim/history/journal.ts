@@ -17,9 +17,9 @@ import { appliedOf, commandOf, isRepeated, type KvOperation } from "./kv_operati
 /** The value of `JournalEntry.operation` for a command that matches no known request. */
 export const NOBODY: number = -1;
 
-/** What the store's audit recorded about one entry. */
+/** The store's audit record of one entry. */
 export interface AuditRecord {
-  /** Who sent the command, and when. */
+  /** The sender of the command, and its time. */
   readonly author: Author;
   /** The keys that the entry changed. */
   readonly changed: ChangedKeys;

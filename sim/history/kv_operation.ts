@@ -44,7 +44,7 @@ export interface ReadAnswer {
   readonly revision: number;
   /** The records that were found, sorted by key. */
   readonly records: readonly KvRecord[];
-  /** How the leader confirmed its leadership; absent if the read needed no proof, or if unknown. */
+  /** The leader's proof of its leadership; absent if the read needed none, or if it is unknown. */
   readonly proof?: ReadProof;
 }
 

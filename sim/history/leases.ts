@@ -25,7 +25,7 @@ import type { ReferenceLease } from "./model_draft.ts";
 import type { ReferenceExpiry } from "./model_results.ts";
 import type { ModelStore } from "./model_store.ts";
 
-/** What the simulator knows about the true time of a run. */
+/** The simulator's knowledge of the true time of a run. */
 export interface TrueTime {
   /** Returns the true time at which the leader accepted an entry, in milliseconds. */
   readonly trueMsOf: (entry: JournalEntry) => number;

@@ -29,7 +29,7 @@ export class StoredFiles {
   readonly #vfs: MemoryVfs;
   readonly #path: string;
   /**
-   * Where the blank space begins, for each segment with a bit flipped there since the last start.
+   * The start of the blank space, for each segment with a bit flipped there since the last start.
    */
   readonly #blankFrom = new Map<string, number>();
 

@@ -59,7 +59,7 @@ export interface ClientRequest {
    * of the log checks that response.
    */
   readonly isCopy?: boolean;
-  /** How the leader must confirm its leadership for a linearizable read. Default: by a quorum. */
+  /** The proof of leadership that a linearizable read demands. Default: a quorum. */
   readonly mode?: ReadMode;
   /** Called once at the end, with the response or null, and with the id of the operation. */
   readonly onEnd?: (answer: KvAnswer | null, operation: number) => void;

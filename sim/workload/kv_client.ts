@@ -28,7 +28,7 @@ import type { ClientRequest, ClientRequests } from "./client_requests.ts";
 import { LockUser } from "./lock_user.ts";
 import type { Sizes } from "./sizes.ts";
 
-/** What the clients have learned from their responses. All clients of a run share it. */
+/** The facts that the clients have learned from responses. All clients of a run share them. */
 export interface SharedState {
   /** The highest revision that any client has seen. */
   revision: number;

@@ -31,7 +31,7 @@ export interface WatcherOptions {
   readonly moment: () => Moment;
 }
 
-/** What a watcher watches, from which revision, and how often it polls. */
+/** The keys of a watcher, its first revision, and the time between its polls. */
 export interface WatcherPlan extends WatchScope {
   readonly name: string;
   /** The first requested revision. */

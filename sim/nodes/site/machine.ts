@@ -52,7 +52,7 @@ export const DATA = "/var/lib/raftkv";
 /** The secret of every cluster. */
 export const SECRET = "the-secret-of-a-simulated-cluster";
 
-/** What a machine needs from its `VirtualCluster`. */
+/** The parts of its `VirtualCluster` that a machine needs. */
 export interface Surroundings {
   readonly world: World;
   readonly network: Network;

@@ -7,7 +7,7 @@ import type { Process } from "./process.ts";
 import { requestHead, type ResponseHead, SocketReader } from "./socket_reader.ts";
 
 /**
- * How a client reuses its connections.
+ * The way in which a client reuses its connections.
  *
  * - `single`: It opens a new connection for each request.
  * - `pooled`: It reuses idle connections, and sends each request once.

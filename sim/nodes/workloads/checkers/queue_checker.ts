@@ -29,7 +29,7 @@ export interface Message {
   readonly isPoison: boolean;
 }
 
-/** What the workload has observed about one listener. */
+/** The workload's observations of one listener. */
 export interface Listener {
   readonly leaseMs: number;
   /** The last time at which the listener was seen alive; Infinity once it has stopped normally. */
