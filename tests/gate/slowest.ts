@@ -12,9 +12,12 @@ const TESTS_SHOWN = 10;
 /** The end of a result line of `deno test`. Shorter times are in `ms`, longer ones in `s` or `m`. */
 const RESULT = / \.\.\. (?:ok|FAILED) \((?:(\d+)ms|(?:(\d+)m)?(\d+)s)\)$/;
 
+/** The notice with which `deno test` interrupts the result line of a test that takes minutes. */
+const STILL_RUNNING = /(?<=^| \.\.\.)'.* has been running for over \(\w+\)\n/gm;
+
 /** Returns the times of a job's tests. Steps, which are indented, count as a part of their test. */
 export function timingsOf(job: string, output: string): Timing[] {
-  return output.split("\n").flatMap((line) => {
+  return output.replace(STILL_RUNNING, "").split("\n").flatMap((line) => {
     const match = RESULT.exec(line);
     if (match === null || line.startsWith(" ")) return [];
     const [, ms = 0, minutes = 0, seconds = 0] = match;

@@ -81,11 +81,19 @@ Deno.test("the ten slowest tests are listed, without their steps", () => {
     ...Array.from({ length: 20 }, (_, n) => `quick ${n} ... ok (${500 + n}ms)`),
     "  a step ... ok (2m0s)",
     "with steps ... ok (2m5s)",
+    "a node's run ...'a node's run' has been running for over (1m0s)",
+    "'a node's run' has been running for over (2m0s)",
+    " ok (2m1s)",
     "wrong ... FAILED (3s)",
     "left out ... ignored (9s)",
   ].join("\n");
   const lines = slowestOf(timingsOf("job", output))!.split("\n").map((line) => line.trim());
-  assertEquals(lines.slice(1, 4), ["125 s job: with steps", "3 s job: wrong", "1 s job: quick 19"]);
+  assertEquals(lines.slice(1, 5), [
+    "125 s job: with steps",
+    "121 s job: a node's run",
+    "3 s job: wrong",
+    "1 s job: quick 19",
+  ]);
   assertEquals([lines.length, slowestOf(timingsOf("job", "Checked 12 files"))], [11, null]);
 });
 
