@@ -56,13 +56,14 @@ export function checkJobs({ ok, system }: Selection): Job[] {
 export function testJobs(paths: Iterable<string>, { test, ok, system }: Selection): Job[] {
   const selected = [...paths].filter((path) => /^tests\/(?!long\/).*_test\.tsx?$/.test(path));
   const filter = test || ok ? [] : ["--filter", SYSTEM_TAG];
-  const filesPerJob = ok || system ? FILES_PER_JOB : FILES_PER_QUICK_JOB;
+  const isQuick = !ok && !system;
+  const filesPerJob = isQuick ? FILES_PER_QUICK_JOB : FILES_PER_JOB;
   return batchesOf(selected, { system, filesPerJob }).map(({ name, files }) => ({
     name,
     args: ["test", ...TEST_FLAGS, ...filter, LOADER],
     env: {
       TEST_FILES: files.join(","),
-      [SKIP_HEAVY_TESTS]: ok ? "0" : "1",
+      [SKIP_HEAVY_TESTS]: isQuick ? "1" : "0",
       [SKIP_SYSTEM_TESTS]: system ? "0" : "1",
     },
   }));

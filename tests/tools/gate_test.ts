@@ -119,6 +119,7 @@ Deno.test("each test runs in one of the tasks, or is counted with its reason", a
     "1 passed, 1 failed",
   ]);
   assertEquals(await summary(OK), [...systemTests, "2 passed, 1 failed"]);
+  assertEquals((await summary({ ...SYSTEM, test: true })).at(-1), "3 passed, 1 failed");
   assertEquals(await summary(SYSTEM), [
     "2 skipped: no-such-program is not installed",
     "1 passed, 0 failed",
