@@ -8,8 +8,10 @@ export class HttpClient implements Disposable {
   token: string | undefined;
   readonly #http2: Deno.HttpClient;
   readonly #http1: Deno.HttpClient;
+  readonly #timeoutMs: number;
 
-  constructor(ca: string) {
+  constructor(ca: string, { timeoutMs = TIMEOUT_MS }: { readonly timeoutMs?: number } = {}) {
+    this.#timeoutMs = timeoutMs;
     this.#http2 = Deno.createHttpClient({ caCerts: [ca], http1: false });
     this.#http1 = Deno.createHttpClient({ caCerts: [ca], http2: false });
   }
@@ -20,7 +22,7 @@ export class HttpClient implements Disposable {
       method: method ?? "GET",
       client: this.#http2,
       headers: this.#headers,
-      signal: AbortSignal.timeout(TIMEOUT_MS),
+      signal: AbortSignal.timeout(this.#timeoutMs),
       body: body === undefined ? null : JSON.stringify(body),
     });
     const text = await response.text();

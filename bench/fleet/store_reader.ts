@@ -1,6 +1,7 @@
-// Reads terms and keys through etcd's API, which both systems have.
+// Reads terms and keys through etcd's JSON gateway, which both systems have. With gRPC on `node:http2`,
+// the GOAWAY of a node that stops could abort this process.
 
-import { GrpcClient } from "../../tests/support/harness/grpc_client.ts";
+import { HttpClient } from "../compare/http_client.ts";
 import { interruptible } from "./interruption.ts";
 
 const TIMEOUT_MS = 10_000;
@@ -18,67 +19,59 @@ export interface Access {
   readonly token: string | undefined;
 }
 
+/** The fields of a range's response that are read here. Keys are in Base64, and numbers are text. */
+interface RangeResponse {
+  readonly kvs?: readonly { readonly key: string; readonly version: string }[];
+}
+
 /** Keeps a connection to each node, so that a reading under load needs no handshake. */
 export class StoreReader implements Disposable {
-  readonly #access: Access;
-  readonly #metadata: Readonly<Record<string, string>>;
-  readonly #clients = new Map<string, GrpcClient>();
+  readonly #endpoints: readonly string[];
+  readonly #client: HttpClient;
 
-  constructor(access: Access) {
-    this.#access = access;
-    this.#metadata = access.token === undefined ? {} : { authorization: `Bearer ${access.token}` };
+  constructor({ endpoints, ca, token }: Access) {
+    this.#endpoints = endpoints;
+    this.#client = new HttpClient(ca, { timeoutMs: TIMEOUT_MS });
+    this.#client.token = token;
   }
 
   /** Returns the highest term of any node. */
   async term(): Promise<number> {
-    const statuses = await this.#askAll((client) => client.call("status", {}, this.#metadata));
+    const statuses = await this.#askAll<{ raftTerm: string }>("maintenance/status", {});
     return Math.max(...statuses.map(({ raftTerm }) => Number(raftTerm)));
   }
 
   /** Returns the keys under a prefix that ends with a slash, by a linearizable read. */
   async keys(prefix: string): Promise<Set<string>> {
     // The digit follows the slash in ASCII.
-    const request = { key: prefix, rangeEnd: `${prefix.slice(0, -1)}0`, keysOnly: true };
-    const [listed] = await this.#askAll((client) => client.call("range", request, this.#metadata));
-    const decoder = new TextDecoder();
-    return new Set(listed!.kvs.map(({ key }) => decoder.decode(key)));
+    const range = { key: btoa(prefix), rangeEnd: btoa(`${prefix.slice(0, -1)}0`), keysOnly: true };
+    const [listed] = await this.#askAll<RangeResponse>("kv/range", range);
+    return new Set(listed!.kvs?.map(({ key }) => atob(key)));
   }
 
   /** Returns the count of each node that answers. Such a read does not wait for pending writes. */
-  writeCounts(key: string): Promise<WriteCount[]> {
-    return this.#askAll(async (client) => {
-      const { kvs } = await client.call("range", { key, serializable: true }, this.#metadata);
-      return { writes: Number(kvs[0]?.version ?? 0), atMs: performance.now() };
-    });
+  async writeCounts(key: string): Promise<WriteCount[]> {
+    const range = { key: btoa(key), serializable: true };
+    const answers = await this.#askAll<RangeResponse>("kv/range", range);
+    return answers.map(({ kvs, atMs }) => ({ writes: Number(kvs?.[0]?.version ?? 0), atMs }));
   }
 
   [Symbol.dispose](): void {
-    for (const { session } of this.#clients.values()) session.destroy();
+    this.#client[Symbol.dispose]();
   }
 
   /**
-   * Returns the answers that come in time.
+   * Returns the answers that come in time, each with the time of its arrival.
    *
    * @throws if there is none
    */
-  async #askAll<T>(ask: (client: GrpcClient) => Promise<T>): Promise<T[]> {
-    const results = await interruptible(Promise.allSettled(
-      this.#access.endpoints.map((url) => {
-        const client = this.#clientOf(url);
-        const timer = setTimeout(() => client.session.destroy(), TIMEOUT_MS);
-        return ask(client).finally(() => clearTimeout(timer));
-      }),
-    ));
+  async #askAll<Answer>(method: string, request: object): Promise<(Answer & { atMs: number })[]> {
+    const results = await interruptible(Promise.allSettled(this.#endpoints.map(async (url) => {
+      const text = await this.#client.call(`${url}/v3/${method}`, "POST", request);
+      return { ...JSON.parse(text) as Answer, atMs: performance.now() };
+    })));
     const answers = results.flatMap((each) => each.status === "fulfilled" ? [each.value] : []);
     if (answers.length > 0) return answers;
     throw new Error("Cannot read from the store: No node answers", { cause: results });
-  }
-
-  #clientOf(url: string): GrpcClient {
-    const known = this.#clients.get(url);
-    if (known !== undefined && !known.session.closed && !known.session.destroyed) return known;
-    const client = new GrpcClient(url, { ca: this.#access.ca });
-    this.#clients.set(url, client);
-    return client;
   }
 }
