@@ -1,9 +1,9 @@
 // Bounds the work that clients begin between two polls of the sockets.
 //
-// The runtime serves every socket that is ready before it polls again or runs a timer. Without a bound,
-// that round grows with the load until heartbeats miss their time, and a write needs several rounds on
-// several nodes. So a round begins only a number of requests, and leaves the others to the scheduler.
-// They are counted and not timed, because the steps of many requests are interleaved.
+// The runtime serves many ready sockets before it polls again or runs a timer, and each may bring many
+// requests. Without a bound, that round grows with the load until heartbeats miss their time, and a write
+// needs several rounds on several nodes. So a round begins only a number of steps, and leaves the others
+// to the scheduler. They are counted and not timed, because the work of many steps is interleaved.
 
 import { ApiError } from "@raftkv/core/api";
 import type { Clock, Timer } from "../host/host.ts";
@@ -30,15 +30,18 @@ interface Line {
 export class Intake {
   readonly #host: IntakeHost;
   readonly #stepsMax: number;
+  readonly #stepsInASlice: number;
   readonly #turns = new Turns<Turn & { readonly line: Line }>();
   readonly #lines = new Map<object, Line>();
   #steps = 0;
   /** Ends the round. */
   #timer: Timer | null = null;
 
-  constructor(host: IntakeHost, stepsMax: number) {
+  /** @param stepsInASlice The waiting steps that one slice of the scheduler admits. */
+  constructor(host: IntakeHost, stepsMax: number, stepsInASlice: number = stepsMax / 4) {
     this.#host = host;
     this.#stepsMax = stepsMax;
+    this.#stepsInASlice = stepsInASlice;
   }
 
   /** Counts steps if the round has room and none wait. Returns whether they may begin. */
@@ -77,10 +80,10 @@ export class Intake {
     this.#steps = 0;
   };
 
-  /** Admits the next lines, with about a quarter of the steps of a round. */
+  /** Admits the next lines, until they have had the steps of a slice. */
   readonly #slice = (): void => {
     const nowMs = this.#host.clock.nowMs();
-    for (let count = 0, turn; count < this.#stepsMax / 4 && (turn = this.#turns.take());) {
+    for (let count = 0, turn; count < this.#stepsInASlice && (turn = this.#turns.take());) {
       const { line } = turn;
       const steps = line.steps.splice(0, REQUESTS_IN_A_TURN);
       count += steps.length;

@@ -8,15 +8,16 @@
 //
 //   What waits                 In                 For
 //   1. the rest of a request   ByteBudget         half of the budget to be free; it waits at its client
-//   2. a handshake or request  Intake             the thread, if very many have arrived together
+//   2. a handshake, a request  Intake             the thread, if very many have arrived together
+//      or a socket's bytes
 //      a request in memory     ByteBudget         earlier requests to end
 //   3. a write                 WriteQueue         earlier writes of its kind to be applied
 //      a read                  Pacer              its slice of the thread
 //   4. a response to a read    ResponseWindows    a window, if very many responses are being sent
 //   5. the next piece          PacedPieces        its own client to take the last piece
 //
-// The messages of peers, forwarded writes among them, wait nowhere here. Probes and renewals wait only
-// for their own kind. Other requests take turns, by token and then by connection (turns.ts).
+// The messages of peers, forwarded writes among them, wait nowhere here. Once they are read, probes and
+// renewals wait only for their own kind. All else takes turns, by token and then by connection (turns.ts).
 //
 // A *window* is the memory for one *piece* of a response. A *pin* keeps old data alive: a view of
 // the store, or the previous values of a write. byte_budget.ts and response_windows.ts list the

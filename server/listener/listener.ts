@@ -24,7 +24,7 @@
 //   deadlines, and bounds the bytes of unfinished requests and unread responses.
 // - The clock of the deadlines stands still while the process is paused, which is no fault of a
 //   client.
-// - Only so many handshakes and requests begin at once (../flow/intake.ts).
+// - Only so many handshakes, reads and requests go on at once (../flow/intake.ts).
 //   Probes and renewals have a number of their own, and the messages of peers are not counted.
 // - A node with a data directory keeps some file descriptors free of connections.
 // - A client that lacks the required TLS or certificate reaches only `/livez` and `/readyz`.
@@ -51,6 +51,7 @@ import { type Client, failureResponse, type HttpHandler, type HttpRequest } from
 import type { ClientConnection } from "../monitor/client_monitor.ts";
 import { type Accepted, TlsServer } from "./tls_server.ts";
 import { TlsStream } from "./tls_stream.ts";
+import { READS_IN_A_ROUND, TurnTakingStream } from "./turn_taking_stream.ts";
 import { upgradeFailure } from "./websocket_upgrade.ts";
 import type { ByteStream, IncomingConnection, Port } from "../host/host.ts";
 import { Intake, REQUESTS_IN_A_ROUND } from "../flow/mod.ts";
@@ -83,6 +84,7 @@ class PortListener implements NodeListener {
   readonly #reserve: PortReserve;
   /** The connections that have sent no request yet. */
   readonly #newcomers = new WeakMap<Connection, Admitted>();
+  readonly #reads: Intake;
   readonly #requests: Intake;
   readonly #urgentRequests: Intake;
   readonly #refusals = new Reminder();
@@ -93,6 +95,7 @@ class PortListener implements NodeListener {
     this.#tls = credentials?.tlsMode ? new TlsServer(credentials, host) : null;
     this.#files = dataDirectory === null ? null : new OpenFiles(host.resources, dataDirectory);
     this.#reserve = new PortReserve(host.clock);
+    this.#reads = new Intake(host, READS_IN_A_ROUND, READS_IN_A_ROUND);
     this.#requests = new Intake(host, REQUESTS_IN_A_ROUND);
     this.#urgentRequests = new Intake(host, REQUESTS_IN_A_ROUND);
     this.#options = options;
@@ -117,14 +120,17 @@ class PortListener implements NodeListener {
     this.#port.close();
     await this.#accepting;
     await this.#connections.close(this.#options.limits.closeMsMax);
-    for (const part of [this.#requests, this.#urgentRequests, this.#tls]) part?.close();
+    for (const part of [this.#reads, this.#requests, this.#urgentRequests, this.#tls]) {
+      part?.close();
+    }
     this.#webSockets.close();
   }
 
   async #acceptAll(): Promise<void> {
     while (!this.#isClosing) {
       try {
-        const incoming = await this.#port.accept();
+        const { stream, remoteAddress } = await this.#port.accept();
+        const incoming = { stream: new TurnTakingStream(stream, this.#reads), remoteAddress };
         if (this.#hasRoom() || this.#maybeMakeRoom()) void this.#open(incoming, false);
         else if (this.#maybeAdmitToReserve(incoming)) void this.#open(incoming, true);
         else incoming.stream.close();
@@ -171,7 +177,7 @@ class PortListener implements NodeListener {
     if (this.#refusals.isDue(this.#connections.nowMs)) this.#options.onRefusing?.(reason);
   }
 
-  async #open(incoming: IncomingConnection, isInReserve: boolean): Promise<void> {
+  async #open(incoming: Incoming, isInReserve: boolean): Promise<void> {
     const { stream } = incoming;
     const admitted = { incoming, isInReserve };
     try {
@@ -212,7 +218,7 @@ class PortListener implements NodeListener {
 
   async #serve(admitted: Admitted, accepted: Accepted): Promise<void> {
     const { host, limits, budget, handleGrpc: handleCall } = this.#options;
-    const address = admitted.incoming.remoteAddress;
+    const { stream: raw, remoteAddress: address } = admitted.incoming;
     const { stream, isSecure, commonName = null, clientFailure, peerFailure } = accepted;
     const source = { address, credential: "" };
     const identified = <Request extends Client>(request: Request): Request => {
@@ -224,6 +230,7 @@ class PortListener implements NodeListener {
     };
     const handle: HttpHandler = (request) => {
       this.#newcomers.delete(connection);
+      raw.client = source;
       if (admitted.isInReserve) {
         if (!mayUseReserve(request.path)) throw NO_ROOM;
         connection.close();
@@ -257,6 +264,7 @@ class PortListener implements NodeListener {
       const request = await connection.serve();
       const isPeer = request?.protocol === "websocket" && request.path === PEER_PATH;
       if (request === null || (admitted.isInReserve && !isPeer)) return;
+      raw.client = isPeer ? null : source;
       if (request.protocol === "h2") {
         const http2 = new Http2Connection(stream, options);
         this.#connections.add(http2);
@@ -322,9 +330,14 @@ class PortListener implements NodeListener {
   }
 }
 
+/** A connection that the port has accepted. */
+interface Incoming extends IncomingConnection {
+  readonly stream: TurnTakingStream;
+}
+
 /** A connection that the port has admitted. */
 interface Admitted {
-  readonly incoming: IncomingConnection;
+  readonly incoming: Incoming;
   /** Whether it is closed unless it proves to be a peer's or a probe. */
   isInReserve: boolean;
 }

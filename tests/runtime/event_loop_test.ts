@@ -2,7 +2,7 @@
 
 import { setImmediate } from "node:timers/promises";
 import { rawConnect } from "../support/harness/raw_http.ts";
-import { assertFault, LOOPBACK } from "./fault.ts";
+import { assertFault, LOOPBACK, resultOfScript } from "./fault.ts";
 
 Deno.test("setTimeout drops the fraction of a delay", async () => {
   const first = Promise.withResolvers<number>();
@@ -30,5 +30,42 @@ Deno.test("many turns of setImmediate pass without a poll of the sockets", async
   const median = turns.sort((a, b) => a - b)[4]!;
   assertFault(median > 10, {
     "server/scheduler.ts": "afterTurn gives the rest, and afterPoll needs no timer",
+  });
+});
+
+Deno.test("of many ready sockets, those after the first 128 are read in reverse order", async () => {
+  // A worker writes to all sockets in their order, while the thread that reads them is blocked.
+  const order = await resultOfScript(
+    `
+    const listener = Deno.listen(${JSON.stringify(LOOPBACK)});
+    const signals = new Int32Array(new SharedArrayBuffer(8));
+    const writer = \`onmessage = async ({ data: { port, signals } }) => {
+      const sockets = [];
+      while (sockets.length < 400) sockets.push(await Deno.connect({ port }));
+      Atomics.wait(signals, 0, 0);
+      for (const socket of sockets) await socket.write(Uint8Array.of(1));
+      Atomics.store(signals, 1, 1);
+      Atomics.notify(signals, 1);
+    };\`;
+    const worker = new Worker(URL.createObjectURL(new Blob([writer])), { type: "module" });
+    worker.postMessage({ port: listener.addr.port, signals });
+    const order = [];
+    const reads = [];
+    for (let number = 0; number < 400; number++) {
+      const socket = await listener.accept();
+      reads.push(socket.read(new Uint8Array(1)).then(() => order.push(number)));
+    }
+    await new Promise((resolve) => setTimeout(resolve));
+    Atomics.store(signals, 0, 1);
+    Atomics.notify(signals, 0);
+    Atomics.wait(signals, 1, 0);
+    await Promise.all(reads);
+    console.log(JSON.stringify(order));
+    Deno.exit();
+  `,
+    { flags: ["--allow-net"] },
+  ) as number[];
+  assertFault(order.indexOf(399) < order.indexOf(200), {
+    "server/listener/turn_taking_stream.ts": "no socket starves without it",
   });
 });

@@ -15,6 +15,7 @@ import { LISTENER_LIMITS, type ListenerOptions } from "../../../server/listener/
 import { PortReserve, RESERVE_CONNECTIONS } from "../../../server/listener/port_reserve.ts";
 import { TlsServer } from "../../../server/listener/tls_server.ts";
 import { HANDSHAKE_RECORD } from "../../../server/listener/tls_stream.ts";
+import { READS_IN_A_ROUND } from "../../../server/listener/turn_taking_stream.ts";
 import { Scheduler } from "../../../server/scheduler.ts";
 import { loadSignatures } from "../../../transport/tls/signature.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
@@ -354,4 +355,33 @@ Deno.test("a connection with waiting requests is read less often, unless it has 
   await send(client, 5, "/");
   await send(client, 7, "/v1/leases/7/keepalive");
   await until("the second renewal", () => renewals() === 2);
+});
+
+Deno.test("reads of clients beyond those of a round wait, and a peer's or a new probe's do not", async () => {
+  const { host, runSlice } = hostAtRest();
+  await using port = serve({ host });
+  const peer = new WebSocket(`ws://127.0.0.1:${port.listener.port}${PEER_PATH}`);
+  await new Promise((resolve) => peer.onopen = resolve);
+  port.clients.defer(() => peer.close());
+  const client = port.clients.use(await rawConnect(port.listener.port));
+  await writeAll(client, Uint8Array.from(PREFACE));
+  await client.read(new Uint8Array(1_024));
+  const send = (count: number) => {
+    const request = frame(HEADERS, END_STREAM | END_HEADERS, 2 * count + 1, fieldsOf("GET", "/"));
+    return writeAll(client, Uint8Array.from(request));
+  };
+  for (let count = 0; count < READS_IN_A_ROUND; count++) {
+    await send(count);
+    await until("the request", () => (runSlice(), port.seen.paths.length > count));
+  }
+
+  await send(READS_IN_A_ROUND);
+  peer.send(Uint8Array.of(1));
+  await until("the peer's message", () => port.seen.messages === 1);
+  assertEquals((await rawExchange(port.listener.port, head("GET /livez"))).status, 200);
+  assertEquals(port.seen.paths.slice(READS_IN_A_ROUND), ["/livez"]);
+
+  await until("the read's turn", () => (runSlice(), port.seen.paths.at(-1) === "/"));
+  peer.close();
+  await new Promise((resolve) => peer.onclose = resolve);
 });

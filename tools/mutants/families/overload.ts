@@ -148,4 +148,20 @@ export const OVERLOAD: readonly Mutant[] = [
     }],
     killer: livenessSeeds(["I90"], { only: ["overload"] }),
   },
+  {
+    row: "own 436",
+    bug: "the runtime decides in which order many sockets are read",
+    file: "server/listener/listener.ts",
+    anchor: "raw.client = isPeer ? null : source;",
+    replacement: "",
+    killer: { harness: "test", file: PORT, name: "reads of clients beyond those of a round" },
+  },
+  {
+    row: "own 437",
+    bug: "the reads of a peer wait with those of clients",
+    file: "server/listener/listener.ts",
+    anchor: "isPeer ? null : source",
+    replacement: "source",
+    killer: { harness: "test", file: PORT, name: "reads of clients beyond those of a round" },
+  },
 ];
