@@ -10,7 +10,9 @@ import (
 	"io"
 	"log"
 	"math/rand"
+	"net"
 	"os"
+	"strings"
 	"time"
 
 	"go.etcd.io/etcd/clientv3"
@@ -82,17 +84,24 @@ func connect(settings fleetSettings, authorities *x509.CertPool) *clientv3.Clien
 		TLS:       &tls.Config{RootCAs: authorities},
 		// This also limits the wait for the first renewal, which should get the time of the lease.
 		DialTimeout: time.Duration(settings.LeaseSeconds) * time.Second,
+		DialOptions: []grpc.DialOption{grpc.WithContextDialer(dial)},
 		LogConfig:   &zap.Config{Level: zap.NewAtomicLevelAt(zap.FatalLevel), Encoding: "json"},
 	}
 	if settings.Token != "" {
 		credentials := grpc.WithPerRPCCredentials(bearerToken(settings.Token))
-		config.DialOptions = []grpc.DialOption{credentials}
+		config.DialOptions = append(config.DialOptions, credentials)
 	}
 	store, err := clientv3.New(config)
 	if err != nil {
 		log.Fatalf("Cannot create a client: %v", err)
 	}
 	return store
+}
+
+// dial connects from another address than the nodes have, as a client on a host of its own does.
+func dial(ctx context.Context, endpoint string) (net.Conn, error) {
+	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 2)}}
+	return dialer.DialContext(ctx, "tcp", strings.TrimPrefix(endpoint, "https://"))
 }
 
 func repeat(work func() error) {
