@@ -51,7 +51,7 @@ import { type Client, failureResponse, type HttpHandler, type HttpRequest } from
 import type { ClientConnection } from "../monitor/client_monitor.ts";
 import { type Accepted, TlsServer } from "./tls_server.ts";
 import { TlsStream } from "./tls_stream.ts";
-import { READS_IN_A_ROUND, TurnTakingStream } from "./turn_taking_stream.ts";
+import { READS_IN_A_ROUND, READS_IN_A_SLICE, TurnTakingStream } from "./turn_taking_stream.ts";
 import { upgradeFailure } from "./websocket_upgrade.ts";
 import type { ByteStream, IncomingConnection, Port } from "../host/host.ts";
 import { Intake, REQUESTS_IN_A_ROUND } from "../flow/mod.ts";
@@ -95,7 +95,7 @@ class PortListener implements NodeListener {
     this.#tls = credentials?.tlsMode ? new TlsServer(credentials, host) : null;
     this.#files = dataDirectory === null ? null : new OpenFiles(host.resources, dataDirectory);
     this.#reserve = new PortReserve(host.clock);
-    this.#reads = new Intake(host, READS_IN_A_ROUND, READS_IN_A_ROUND);
+    this.#reads = new Intake(host, READS_IN_A_ROUND, READS_IN_A_SLICE);
     this.#requests = new Intake(host, REQUESTS_IN_A_ROUND);
     this.#urgentRequests = new Intake(host, REQUESTS_IN_A_ROUND);
     this.#options = options;

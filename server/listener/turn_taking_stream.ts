@@ -10,10 +10,13 @@ import type { ByteStream } from "../host/host.ts";
 import type { ClientConnection } from "../monitor/client_monitor.ts";
 
 /**
- * The reads of clients that go on at once in a round, and also in a slice. It is half of the runtime's
- * limit, which writes share. With smaller slices, a busy node reads renewals more slowly than they come.
+ * The reads of clients that go on at once in a round: half of the runtime's limit, which writes share. It
+ * holds in every round, because a backlog that is tolerated for a moment outlasts that moment.
  */
 export const READS_IN_A_ROUND = 64;
+
+/** The waiting reads that go on in one slice. Fewer would split writes into smaller and costlier batches. */
+export const READS_IN_A_SLICE = 128;
 
 /** The bytes of an accepted connection. At most one read of it waits, and further bytes stay in its socket. */
 export class TurnTakingStream implements ByteStream {
