@@ -10,9 +10,7 @@ import type { Network } from "./cluster/network.ts";
 import type { NodeStorage, StorageEvents } from "./storage/node_storage.ts";
 import type { SimulationObservers } from "./observe/observer.ts";
 
-/**
- * The newest state version that a node agrees to, and its memory quota. It tells its peers both.
- */
+/** A node's report to its peers: the newest state version that it may use, and its quota. */
 export type NodeReport = Omit<Reporting, "isUnderstoodBy">;
 
 /** The settings, the environment and the callbacks of a simulated node. */

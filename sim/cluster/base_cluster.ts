@@ -122,8 +122,8 @@ export class BaseCluster<Result> {
       createStorage: (ledger, events) => this.#createStorage(id, { ledger, events }),
       snapshotChunkBytes: this.#options.snapshotChunkBytes ?? LIMITS.snapshotChunkBytes,
       hasReports: (peer) => this.node(peer).report !== null,
-      // In a cluster whose nodes send reports of their version, a node without a report plays an
-      // older release, which does not understand proposal ids either.
+      // If the run gives its nodes no reports of their version, all understand proposal ids.
+      // Otherwise, a node whose report was taken away plays an older release, which does not.
       readsProposalIds: (peer) => report === null || this.node(peer).report !== null,
       onReply: (reply) => {
         this.witnesses.onReplied(node, reply);

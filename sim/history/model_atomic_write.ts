@@ -2,7 +2,7 @@
 // simple second implementation that the real store is compared with, calls `effectOf` once the
 // write's checks have passed, and commits the result.
 //
-// Only the encoding of numbers is shared with the real store.
+// Only the limits and the encoding of numbers are shared with the real store.
 
 import { LIMITS } from "@raftkv/core";
 import {
@@ -40,7 +40,7 @@ export function effectOf(
     switch (mutation.kind) {
       case "set":
       case "set_versionstamped": {
-        // The versionstamp becomes a last part of the key, and a string part is written in quotes.
+        // `set_versionstamped` appends the versionstamp to the key, in single quotes.
         const suffix = mutation.kind === "set" ? "" : `'${versionstamp}'`;
         effect.set(key + suffix as Key, { ...mutation.value, expireAtMs: mutation.expireAtMs });
         break;
@@ -53,6 +53,7 @@ export function effectOf(
         swept.push(...stored);
         if (swept.length > LIMITS.commitRangeKeysMax) return "range_too_large";
         if (keyBytesOf(swept) > LIMITS.commitRangeKeyBytesMax) return "range_too_large";
+        // A key that only this write has set was never stored, so it needs no deletion.
         for (const [each, value] of effect) {
           if (value !== null && each.startsWith(key)) effect.delete(each);
         }

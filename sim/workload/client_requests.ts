@@ -2,14 +2,14 @@
 // `kv_workload.ts` creates one `ClientRequests`, which all clients of a run share.
 //
 // A request goes to some node. If it fails or times out, it is retried at a random node, provided
-// that a retry cannot apply it twice. After a few attempts the client gives up. The history
-// contains each request once, from its first attempt to its final outcome.
+// that a retry cannot apply it twice. The client may give up after any attempt, and does so after
+// the eighth. The history contains each request once, from its first attempt to its final outcome.
 //
 // The file checks two rules on the way:
 //
 // - I24: A node that serves a read confirmed by a quorum has applied every entry that was committed
-//   before the read began. Reads that allow a leader's lease are exempt. Any other read must be
-//   confirmed by a quorum.
+//   before the read began. A quorum must confirm each linearizable read, unless that allows a
+//   leader's lease. Such reads and stale reads are exempt.
 // - I54: A write is refused for the quota only in a run with a small quota, and only if the write
 //   can make the store grow.
 
@@ -55,8 +55,8 @@ export interface ClientRequest {
   readonly caller?: Caller;
   /**
    * Whether the request deliberately reuses the session number or idempotency key of an earlier
-   * one. A refusal or a replayed response is then not recorded as its answer, and only the replay
-   * of the log checks that response.
+   * one. If the store refuses it or repeats the earlier response, it ends without an answer. The
+   * model store checks that response when it applies the log.
    */
   readonly isCopy?: boolean;
   /** The proof of leadership that a linearizable read demands. Default: a quorum. */
@@ -79,7 +79,7 @@ export interface ClientRequestsOptions {
   readonly book: LogRecorder;
   /** The sender of commands that name none; null in a run whose commands carry no caller. */
   readonly caller: Caller | null;
-  /** Whether the quota is so small that the store may drop an idempotency key at any time. */
+  /** Whether the quota is so small that the store may refuse writes and drop idempotency keys. */
   readonly isTight: boolean;
 }
 
@@ -146,7 +146,7 @@ export class ClientRequests {
     call.sendings++;
     if (payload !== null) {
       book.onAsked(operation, payload);
-      world.propose(node.id, payload, { timeoutMs, onEnd: (end) => this.#onEnd(call, end) });
+      world.propose(node.id, payload, { timeoutMs, onEnd: (end) => this.#onWriteEnd(call, end) });
       return;
     }
     const { isLinearizable } = request as ReadRequest;
@@ -172,7 +172,7 @@ export class ClientRequests {
   }
 
   /** Whether there was a leader in `term`, and a leader of a later term has taken over since. */
-  #isOfAnother(term: number): boolean {
+  #hasNewLeaderSince(term: number): boolean {
     return term > 0 && this.#term > term;
   }
 
@@ -197,7 +197,7 @@ export class ClientRequests {
       const { proof } = end.round;
       if (call.mode === "lease") marks.hit(LEASE_READ_MARKS[proof]);
       else invariant(proof === "quorum", "who asks for a quorum gets one");
-      if (this.#isOfAnother(term)) {
+      if (this.#hasNewLeaderSince(term)) {
         marks.hit("a read was asked for under one leader and answered under another");
       }
       this.#serve(call, node, proof);
@@ -212,15 +212,16 @@ export class ClientRequests {
     this.#end(call, answer === null || proof === undefined ? answer : { ...answer, proof });
   }
 
-  #onEnd(call: PendingRequest, end: RequestEnd<CommandResult>): void {
+  /** Takes the end of one attempt of a write, and either ends the request or retries it. */
+  #onWriteEnd(call: PendingRequest, end: RequestEnd<CommandResult>): void {
     const { marks } = this.#options;
     if (end.kind === "applied") {
       const { index, result } = end;
-      const isVoid = result.kind === "refused" || "replayed" in result;
-      if (call.isCopy === true && isVoid) return this.#end(call, null);
+      const hadNoEffect = result.kind === "refused" || "replayed" in result;
+      if (call.isCopy === true && hadNoEffect) return this.#end(call, null);
       if ("replayed" in result && result.replayed === true) {
         marks.hit("an answer was given again");
-        if (this.#isOfAnother(call.term)) {
+        if (this.#hasNewLeaderSince(call.term)) {
           marks.hit("an answer was given again by another leader");
         }
       }
@@ -287,7 +288,7 @@ export function readPages(machine: KvReader, request: Omit<RangeRequest, "bytesM
   return [...records, ...readPages(machine, { ...request, limit, after: next })];
 }
 
-/** Whether a command can make the store use more memory. A full store must accept all others. */
+/** Whether a command can add keys, leases or credentials. A full store must accept all others. */
 function mayGrow(command: Command | Operation | EtcdOperation): boolean {
   switch (command.kind) {
     case "etcd_txn":

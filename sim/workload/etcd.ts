@@ -38,7 +38,7 @@ export const ETCD_OPERATIONS: Readonly<
 const MIXED = [...Object.values(ETCD_OPERATIONS), ETCD_OPERATIONS.put, ETCD_OPERATIONS.put];
 const PREFIXES = ["etcd/1", "etcd/2", "etcd/", "leased/"];
 
-/** Sends a random transaction. It sends nothing if the transaction could write a key twice. */
+/** Sends a random transaction. It drops an invalid one, such as one that writes a key twice. */
 export function etcdTransaction(client: KvClient): void {
   const txn = branches(client, 3);
   if (validateEtcdTxn(txn) === null) client.ask({ kind: "etcd_txn", ...txn });
@@ -71,7 +71,7 @@ export function etcdLargePut(client: KvClient): void {
 /** Grants a lease with an id that the client chooses: a small, a negative or a very large one. */
 export function etcdGrant(client: KvClient): void {
   const id = anyLeaseId(client);
-  // The store keeps an id that does not fit its own range as an alias.
+  // For a negative or very large id, the store derives another, and keeps etcd's as an alias.
   const alias = leaseAliasOf(id);
   const ttlMs = client.random() < 0.1
     ? client.sizes.upTo(ETCD_LIMITS.leaseTtlMsMax, 8_000)
@@ -80,7 +80,7 @@ export function etcdGrant(client: KvClient): void {
   client.ask(alias === undefined ? grant : { ...grant, alias });
 }
 
-/** Compacts to a revision near the highest that any client has seen, or a little beyond it. */
+/** Compacts to a revision near the highest that any client has seen, mostly below it. */
 export function etcdCompact(client: KvClient): void {
   const revision = Math.max(0, client.hearsay.revision + 5 - Math.floor(client.random() * 45));
   client.ask({ kind: "etcd_compact", revision });

@@ -1,6 +1,7 @@
 // The keys that the simulated clients in this folder use. A few "hot" keys cause contention, and
 // more "cold" keys are written less often. Accounts, counters, locks, leased keys and Deno KV have
-// prefixes of their own, so that each check can rely on how its keys are used.
+// prefixes of their own, so that each check can rely on how its keys are used. `etcd.ts` also
+// writes below the last two.
 
 import type { Random } from "@raftkv/core";
 import { type Key, keyAfter, type KeyRange, prefixEnd } from "@raftkv/core/kv";

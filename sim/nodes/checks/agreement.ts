@@ -12,8 +12,9 @@
 // 3. Its revision still differs after `SERVING_MS_MAX`, which breaks I45.
 //
 // Exceptions:
-// - Below cluster version 5, the index of the membership is not compared. The snapshots of those
-//   versions lack it.
+// - In a joint configuration, the old and the new voters count together.
+// - Below cluster version 5 (`STATE_VERSIONS.proposalIds`), the index of the membership is not
+//   compared. The snapshots of those versions lack it.
 // - Only keys that were written once are compared after a restore. For those, the old store's final
 //   state shows what it held at any earlier revision.
 
@@ -61,7 +62,7 @@ function viewOf({ run }: Machine): string {
 
 /** Reads the keys that clients write only once. */
 export function readWrittenOnce(job: Job): Promise<readonly Entry[]> {
-  // Deno KV writes below the same prefix, whose parts are the names before each slash.
+  // A client of Deno KV stores the key `a/b` as `deno/data/'a'/'b'`, so it has another prefix.
   const prefixes = [WRITTEN_ONCE, storeKeyOf(WRITTEN_ONCE.split("/").slice(0, -1))];
   return job.retry(
     "a list",

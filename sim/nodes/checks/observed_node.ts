@@ -4,12 +4,14 @@
 // It wraps the methods that the event loop calls, so it sees their true order. A message counts as
 // sent when the transport gets its bytes.
 //
-// Exceptions:
-// - Some nodes share no log with the members: a stray, whose directory belongs to another store; a
-//   clone of a running node; and any node after a breach, which is a mistake of the operator that
-//   breaks Raft's assumptions. Only the checkers that compare a node's messages with its own disk
-//   apply to them: I2, I3, and I19 in `durable_promises.ts`. The ledger of the disk still checks
-//   that storage keeps what it has reported as durable (I31 to I35).
+// Most checkers compare the nodes with each other. They are left out in three cases:
+// - The node is a stray: its directory does not belong to the current store.
+// - The node is a clone of one that still runs. `history.admit` then returns no checkers.
+// - The store is breached: a mistake of the operator has broken Raft's assumptions.
+//
+// Such a node is only compared with its own disk. It must vote once in a term (I2), store a term
+// before it sends it (I3), and promise only what it has stored (I19). `disk_ledger.ts` still checks
+// that storage keeps what it has reported as durable (I31 to I35).
 
 import { decodeMessage, encodeMessage } from "@raftkv/core/codec";
 import {
@@ -60,8 +62,8 @@ export class ObservedNode implements ObservableNode {
     new DurablePromises(),
   ]);
   /**
-   * The number of messages of the last turn that need not wait for the disk, and have not left yet.
-   * The event loop sends those first.
+   * After each `drain` of the replica, the event loop first sends the messages that need not wait
+   * for the disk. This counts them down. A message that takes it below zero has waited.
    */
   #immediateCount = 0;
 
@@ -109,15 +111,15 @@ export class ObservedNode implements ObservableNode {
 
   /** Reports the start, and all events until the end of the process. */
   start(): void {
-    this.#followStore();
+    this.#followStorage();
     this.#followReplica();
-    this.#followMachine();
+    this.#followStateMachine();
     this.#followTransport();
     this.#check((rules) => rules.onStarted(this));
     this.#run.process.resources.add({ release: () => this.#allRules?.onCrashed(this.id) });
   }
 
-  #followStore(): void {
+  #followStorage(): void {
     const { store } = this.#parts;
     this.#ledger.follow(store, {
       onPersisting: (batch) => this.#check((rules) => rules.onPersisting(this, batch)),
@@ -158,7 +160,7 @@ export class ObservedNode implements ObservableNode {
     };
   }
 
-  #followMachine(): void {
+  #followStateMachine(): void {
     const { machine } = this.#parts;
     const apply = machine.apply.bind(machine);
     machine.apply = (entry) => {

@@ -141,7 +141,8 @@ async function withLeader<T>(
 async function fromOwnState(response: Promise<Count>, request: Request): Promise<Count> {
   const { site, destination } = request;
   const checkRevision = pastCheckOf(request);
-  const isOwed = destination?.machine.past.isKept === true && destination.machine.isHealthy;
+  const isOwed = destination?.machine.past.mustServeStaleReads === true &&
+    destination.machine.isHealthy;
   const code = await response.then(() => null, (error) => isFailure(error) ? error.code : "");
   if (destination !== null && hasStayedUp(site, destination)) {
     const { machine, run } = destination;

@@ -2,8 +2,8 @@
 // `../clients/node_checks.ts` compares stale reads and new watches with it (I57).
 //
 // After a clean stop, the node must have every revision that it had applied. After a crash or a
-// failure, it may lack those of the last 1.5 seconds in which its machine had no fault. A node records
-// its progress only from time to time, and a fault can keep it from doing so.
+// failure, it may lack those of the last 1.5 seconds, because it records its progress only from time
+// to time. A fault can keep it from doing so. Time in which its machine had a fault is not counted.
 
 import type { DiskLedger } from "../checks/disk_ledger.ts";
 import type { Exit, NodeRun } from "./node_run.ts";
@@ -14,10 +14,10 @@ export class PastState {
    * The record of all writes that storage has reported as durable. Null until a node has run here.
    */
   ledger: DiskLedger | null = null;
-  /** Whether the directory is the copy of a damaged one. The first ledger takes this over. */
+  /** Whether the directory is the copy of a damaged one. Its ledger then counts as damaged, too. */
   beganDamaged = false;
   #revision: number;
-  #isKept = false;
+  #mustServeStaleReads = false;
   /** Each revision that the running process has reached, with its `healthyMs` at that moment. */
   #applied: { readonly healthyMs: number; readonly revision: number }[] = [];
 
@@ -36,8 +36,8 @@ export class PastState {
    * served a stale read and stopped cleanly, its disk was not full, and the directory was never
    * damaged.
    */
-  get isKept(): boolean {
-    return this.#isKept && this.ledger?.wasDamaged !== true;
+  get mustServeStaleReads(): boolean {
+    return this.#mustServeStaleReads && this.ledger?.wasDamaged !== true;
   }
 
   /** Records the revision that the running process has applied. */
@@ -58,7 +58,7 @@ export class PastState {
     const last = this.#applied.findLast(({ healthyMs }) => healthyMs <= keptMs);
     this.#revision = Math.max(this.#revision, last?.revision ?? 0);
     // A full disk may have refused the last entries, or the record that they were committed.
-    this.#isKept = isClean && run.hasServedState && !isDiskFull;
+    this.#mustServeStaleReads = isClean && run.hasServedState && !isDiskFull;
     this.#applied = [];
   }
 }
