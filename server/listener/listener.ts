@@ -46,7 +46,7 @@ import { Http2Connection } from "./http2/connection.ts";
 import type { ListenerOptions, NodeListener } from "./options.ts";
 import { WebSocketServer } from "./websocket_server.ts";
 import { PEER_PATH } from "@raftkv/transport";
-import { GrpcError, type GrpcHandler, refuseCall, STATUS } from "./grpc.ts";
+import { GrpcError, type GrpcHandler, type GrpcStream, refuseCall, STATUS } from "./grpc.ts";
 import { type Client, failureResponse, type HttpHandler, type HttpRequest } from "./message.ts";
 import type { ClientConnection } from "../monitor/client_monitor.ts";
 import { type Accepted, TlsServer } from "./tls_server.ts";
@@ -217,7 +217,7 @@ class PortListener implements NodeListener {
   }
 
   async #serve(admitted: Admitted, accepted: Accepted): Promise<void> {
-    const { host, limits, budget, handleGrpc: handleCall } = this.#options;
+    const { host, limits, budget } = this.#options;
     const { stream: raw, remoteAddress: address } = admitted.incoming;
     const { stream, isSecure, commonName = null, clientFailure, peerFailure } = accepted;
     const source = { address, credential: "" };
@@ -239,16 +239,11 @@ class PortListener implements NodeListener {
         ? this.#options.handle(identified(request))
         : failureResponse(clientFailure);
     };
-    const handleGrpc: GrpcHandler | undefined = handleCall &&
-      ((call) =>
-        clientFailure === null
-          ? handleCall(identified(call))
-          : refuseCall(call, new GrpcError(STATUS.unauthenticated, clientFailure.message)));
     const { onReceived } = this.#connections;
     const options = {
       host,
       handle,
-      handleGrpc,
+      handleGrpc: this.#grpcHandlerOf(accepted, identified),
       limits,
       budget,
       onReceived,
@@ -286,6 +281,17 @@ class PortListener implements NodeListener {
       this.#connections.delete(connection);
       this.clients.delete(source);
     }
+  }
+
+  /** Returns the handler of one connection's calls, if the node serves gRPC. */
+  #grpcHandlerOf(
+    { clientFailure }: Accepted,
+    identified: (call: GrpcStream) => GrpcStream,
+  ): GrpcHandler | undefined {
+    const { handleGrpc } = this.#options;
+    if (handleGrpc === undefined) return undefined;
+    if (clientFailure === null) return (call) => handleGrpc(identified(call));
+    return (call) => refuseCall(call, new GrpcError(STATUS.unauthenticated, clientFailure.message));
   }
 
   #turnOf({ headers, isUrgent }: Arrival, source: ClientConnection): Promise<number> | null {
