@@ -362,7 +362,16 @@ Deno.test("reads of clients beyond those of a round wait, and a peer's or a new 
   await using port = serve({ host });
   const peer = new WebSocket(`ws://127.0.0.1:${port.listener.port}${PEER_PATH}`);
   await new Promise((resolve) => peer.onopen = resolve);
-  port.clients.defer(() => peer.close());
+  await using cleanup = new AsyncDisposableStack();
+  cleanup.defer(async () => {
+    peer.close();
+    port.clients.dispose();
+    // A connection whose read waits ends only after its slice.
+    await until("the connections to end", () => {
+      runSlice();
+      return peer.readyState === WebSocket.CLOSED && port.listener.connections === 0;
+    });
+  });
   const client = port.clients.use(await rawConnect(port.listener.port));
   await writeAll(client, Uint8Array.from(PREFACE));
   await client.read(new Uint8Array(1_024));
@@ -382,6 +391,4 @@ Deno.test("reads of clients beyond those of a round wait, and a peer's or a new 
   assertEquals(port.seen.paths.slice(READS_IN_A_ROUND), ["/livez"]);
 
   await until("the read's turn", () => (runSlice(), port.seen.paths.at(-1) === "/"));
-  peer.close();
-  await new Promise((resolve) => peer.onclose = resolve);
 });
