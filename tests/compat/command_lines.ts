@@ -128,9 +128,38 @@ const ASKED_SIXTH: readonly Asked[] = [
   ["sync - app/ --check --json", SETTINGS],
 ];
 
-/** Returns all runs that a release knows, in their order; `NODE` stands for the URL of the node. */
+const ONLY_HOST = { stdin: '{"key":"host","value":"db.example"}\n' };
+
+/** The commands and flags that the seventh release added. */
+const ASKED_SEVENTH: readonly Asked[] = [
+  ["sync - app/ --delete --max-delete 0 --yes --json", ONLY_HOST],
+  ["sync - app/ --delete --exclude port --check --json", ONLY_HOST],
+  ["pull app/ FOLDER --json"],
+  ["pull app/ FOLDER --delete --max-delete 0 --exclude port --json -- true"],
+  ["pull app/ FOLDER --watch --settle 10ms --json", { lines: 1 }],
+  ["pull none/ FOLDER --delete --json"],
+  ["put env/CODE 9 --json"],
+  ["run env/ -- sh -c exit\t$CODE"],
+  ["register services/a 8080 --value-json --ttl 60s --json", { lines: 1 }],
+  ["register services/b here --timeout 60s -- true"],
+  ["count services/ --json"],
+  ["top --json"],
+];
+
+/**
+ * Returns all runs that a release knows, in their order. `NODE` stands for the URL of the node, and
+ * `FOLDER` for an empty folder.
+ */
 export function commandLinesFor(commit: string): readonly CommandLine[] {
-  const added = [ASKED, ASKED_SECOND, ASKED_THIRD, ASKED_FOURTH, ASKED_FIFTH, ASKED_SIXTH];
+  const added = [
+    ASKED,
+    ASKED_SECOND,
+    ASKED_THIRD,
+    ASKED_FOURTH,
+    ASKED_FIFTH,
+    ASKED_SIXTH,
+    ASKED_SEVENTH,
+  ];
   return knownTo(commit, added).map(([line, rest = {}]) => ({
     args: line.split(" ").map((word) => word.replace("\t", " ")),
     ...rest,

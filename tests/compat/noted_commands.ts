@@ -3,6 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { FakeSurroundings } from "../cli/fake_surroundings.ts";
 import { Program } from "../support/harness/program.ts";
+import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { until } from "../support/harness/until.ts";
 import { run } from "@raftkv/cli";
 import type { CommandLine } from "./command_lines.ts";
@@ -27,7 +28,14 @@ export async function noteCommand(
   main: string,
   { line, url }: { readonly line: CommandLine; readonly url: string },
 ): Promise<string> {
-  const args = ["run", "--quiet", "--allow-all", main, ...placed(line, url)];
+  using folder = new TemporaryDirectory();
+  const args = [
+    "run",
+    "--quiet",
+    "--allow-all",
+    main,
+    ...placed(line, { url, folder: folder.path }),
+  ];
   await using program = new Program(Deno.execPath(), args, { env: { RAFTKV_ENDPOINTS: url } });
   await program.input(line.stdin ?? "");
   if (line.lines !== undefined) {
@@ -56,11 +64,13 @@ export async function assertRunsAsNoted(
   url: string,
   { line, code, printed }: NotedCommand,
 ): Promise<void> {
-  const surroundings = new FakeSurroundings(placed(line, url), {
+  using folder = new TemporaryDirectory();
+  const surroundings = new FakeSurroundings(placed(line, { url, folder: folder.path }), {
     env: { RAFTKV_ENDPOINTS: url },
     stdin: line.stdin ?? "",
-    // Replaces the shell that ran while the lock was held.
-    runProgram: (_, { env }) => Promise.resolve(env["RAFTKV_TOKEN"] === undefined ? 0 : 7),
+    // Replaces the shell that ran while the lock was held, or with a key as its variable.
+    runProgram: (_, { env }) =>
+      Promise.resolve(env["RAFTKV_TOKEN"] === undefined ? Number(env["CODE"] ?? 0) : 7),
   });
   const ended = run(surroundings);
   if (line.lines !== undefined) {
@@ -86,8 +96,11 @@ export async function assertRunsAsNoted(
   assertHolds(parseExactly(jsonOf(ran, line)), { noted: printed, passing, asked });
 }
 
-function placed({ args }: CommandLine, url: string): readonly string[] {
-  return args.map((word) => word.replaceAll("NODE", url));
+function placed(
+  { args }: CommandLine,
+  { url, folder }: { readonly url: string; readonly folder: string },
+): readonly string[] {
+  return args.map((word) => word === "FOLDER" ? folder : word.replaceAll("NODE", url));
 }
 
 /** Returns the output as a list: lines that are JSON unchanged, others as texts. */

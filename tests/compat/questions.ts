@@ -253,9 +253,20 @@ const ASKED_SIXTH: readonly Asked[] = [
   ["GET /v1/search?prefix=shop/&contains=P/B&wholeKey=true&ignoreCase=true"],
 ];
 
+/** The route that the seventh release added. */
+const ASKED_SEVENTH: readonly Asked[] = [["GET /v1/node/clients"]];
+
 /** Returns all requests that a release knows, in their order. */
 export function questionsFor(commit: string): readonly Question[] {
-  const added = [ASKED, ASKED_SECOND, ASKED_THIRD, ASKED_FOURTH, ASKED_FIFTH, ASKED_SIXTH];
+  const added = [
+    ASKED,
+    ASKED_SECOND,
+    ASKED_THIRD,
+    ASKED_FOURTH,
+    ASKED_FIFTH,
+    ASKED_SIXTH,
+    ASKED_SEVENTH,
+  ];
   return knownTo(commit, added).map(([line, rest = {}]) => {
     const [method = "", path = ""] = line.split(" ");
     return { method, path, ...rest };

@@ -22,6 +22,9 @@ export const FIFTH_RELEASE = "afd0609d";
 /** The release that added `raftkv sync`, and the memory of a node's process in its status. */
 export const SIXTH_RELEASE = "b1d75142";
 
+/** The release that added mirrors and registrations, their commands, and `raftkv top`. */
+export const SEVENTH_RELEASE = "7b6b5809";
+
 /** The newest cluster version that each release knows, oldest release first. */
 const CLUSTER_VERSIONS: ReadonlyMap<string, number> = new Map([
   [FIRST_RELEASE, 2],
@@ -30,6 +33,7 @@ const CLUSTER_VERSIONS: ReadonlyMap<string, number> = new Map([
   [FOURTH_RELEASE, 7],
   [FIFTH_RELEASE, 10],
   [SIXTH_RELEASE, 10],
+  [SEVENTH_RELEASE, 10],
 ]);
 
 /** All earlier releases, oldest first. */

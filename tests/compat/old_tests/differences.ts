@@ -23,9 +23,6 @@ export const DIFFERENCES: readonly Difference[] = [
       "The client told a node a third of a request's time, so a request that needed more failed. " +
       "Today's copy differs in that number.",
     tests: {
-      "afd0609d:tests/client/kv_client_test.ts": [
-        "reads say which consistency they want, and how long the server has",
-      ],
       "b1d75142:tests/client/kv_client_test.ts": [
         "reads say which consistency they want, and how long the server has",
       ],
@@ -35,7 +32,6 @@ export const DIFFERENCES: readonly Difference[] = [
     kind: "detail that no program can rely on",
     reason: "The number of classes in the source of core/raft. Today's copy counts one more.",
     tests: {
-      "afd0609d:tests/core/raft/node_memory_test.ts": ["toJSON leaves out no private field"],
       "b1d75142:tests/core/raft/node_memory_test.ts": ["toJSON leaves out no private field"],
     },
   },
@@ -44,12 +40,6 @@ export const DIFFERENCES: readonly Difference[] = [
     reason: "A leader stepped down after a sync of a second, although no follower had stored its " +
       "entry either. In today's copies the followers acknowledge it.",
     tests: {
-      "afd0609d:tests/core/raft/leader_test.ts": [
-        "a leader whose disk hangs steps down within an election timeout (E19, I41)",
-      ],
-      "afd0609d:tests/core/raft/scenarios_test.ts": [
-        "the scenario leader_disk_hangs.txt plays as written",
-      ],
       "b1d75142:tests/core/raft/leader_test.ts": [
         "a leader whose disk hangs steps down within an election timeout (E19, I41)",
       ],
@@ -60,47 +50,8 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     kind: "detail that no program can rely on",
-    reason: "That a busy machine refuses a connection within 50 ms. Today's copy waits longer.",
-    tests: {
-      "afd0609d:tests/cli/commands_test.ts": [
-        "if no node is running, a command says how to start some",
-      ],
-    },
-  },
-  {
-    kind: "detail that no program can rely on",
-    reason: "That Deno loads the source within half a second, after which it clears an ignored " +
-      "SIGHUP. Today's copy also replaces the input, as nohup does on a terminal.",
-    tests: {
-      "afd0609d:tests/process/hangup_test.ts": ["a node started by nohup outlives its terminal"],
-    },
-  },
-  {
-    kind: "corrected wrong result",
-    reason: "After a wrong line, an import advised only the --skip that meets that line again. " +
-      "Today's copy differs in the end of that message.",
-    tests: {
-      "afd0609d:tests/cli/commands_test.ts": [
-        "an import that fails says where it stopped and how to continue",
-      ],
-    },
-  },
-  {
-    kind: "detail that no program can rely on",
-    reason:
-      "The number of requests for the status, each of which advances a fake. A command that " +
-      "waits asks for the members, to go on if its node stops.",
-    tests: {
-      "afd0609d:tests/cli/member_test.ts": [
-        "--wait shows how far a newcomer has come, and ends when it votes",
-      ],
-    },
-  },
-  {
-    kind: "detail that no program can rely on",
     reason: "The size of the client's code, which grows with its features.",
     tests: {
-      "afd0609d:tests/client/package_test.ts": ["the client is under 103 KB when minified"],
       "b1d75142:tests/client/package_test.ts": ["the client is under 108 KB when minified"],
     },
   },

@@ -1,5 +1,5 @@
-// Test code that has another place or name than in one of the last two releases. A row can go when
-// neither of them has its old form.
+// Test code that has another place than in one of the last two releases. A row can go when
+// neither of them has its old path.
 
 import { dirname, join } from "node:path/posix";
 import type { Tree } from "../../../tools/tidy/tree.ts";
@@ -9,10 +9,6 @@ export const HARNESS = "tests/support/harness/";
 
 /** The old and the new path of files and folders. The first row that fits counts. */
 const MOVES: readonly (readonly [from: string, to: string])[] = [
-  ["tools/harness/run.ts", "tools/run.ts"],
-  ["tools/harness/site.ts", `${HARNESS}in_process_cluster.ts`],
-  ["tools/harness/", HARNESS],
-  ["tools/gate/", "tests/gate/"],
   ["tests/cli/arguments_test.ts", "tests/cli/parse/arguments_test.ts"],
   ["tests/cli/backup_choice_test.ts", "tests/cli/commands/snapshot/backup_choice_test.ts"],
   ["tests/cli/cluster_test.ts", "tests/cli/commands/cluster/cluster_test.ts"],
@@ -59,9 +55,6 @@ const MOVES: readonly (readonly [from: string, to: string])[] = [
   ["tests/cli/proxy/", "tests/cli/commands/proxy/"],
 ];
 
-/** The old name of each renamed class. */
-const OLD_NAMES: ReadonlyMap<string, string> = new Map([["InProcessCluster", "Site"]]);
-
 /** Returns the path that a file of a release has today. */
 export function movedPath(path: string): string {
   const move = MOVES.find(([from]) => path.startsWith(from));
@@ -73,7 +66,7 @@ export function pathIn(tree: Tree, today: string): string {
   return tree.keys().find((path) => movedPath(path) === today) ?? today;
 }
 
-/** Whether a file of a release differs from today's only in the listed paths and names, and in `heavy`. */
+/** Whether a file of a release differs from today's only in the listed paths, and in `heavy`. */
 export function isUnchanged(
   path: string,
   { release, today }: { readonly release: Tree; readonly today: Tree },
@@ -85,17 +78,15 @@ export function isUnchanged(
   return normalize(path, before) === normalize(moved, now);
 }
 
-/** Gives each relative path, each class and each declaration of a test in a module one spelling. */
+/** Gives each relative path and each declaration of a test in a module one spelling. */
 function normalize(path: string, text: string): string {
   return text
     // The gate runs a heavy test like any other.
     .replace(/^import \{ heavy \} from "[./\w]+";\n/m, "")
     .replace(/\bheavy(?=\.test\(| : slow)/g, "Deno")
     .replace(/"(\.\.?\/[^"\n]*)"/g, (_, target) => `"${movedPath(join(dirname(path), target))}"`)
-    .replace(/\w+/g, (word) => OLD_NAMES.get(word) ?? word)
-    // After a new path or name, the formatter may wrap or sort an import, and wrap parameters.
-    .replace(/^import \{([^{}]*)\}/gm, (_, names) => `import {${itemsOf(names).sort()}}`)
-    .replace(/^(?:async )?function \w+\([^()]*/gm, (head) => itemsOf(head).join());
+    // After a new path, the formatter may wrap an import.
+    .replace(/^import \{([^{}]*)\}/gm, (_, names) => `import {${itemsOf(names)}}`);
 }
 
 function itemsOf(list: string): string[] {

@@ -60,24 +60,24 @@ Deno.test("an edited helper repeats the old system tests, unless it only switche
   assertEquals(extentAfter("tests/support/needs.ts"), "quick");
 });
 
-Deno.test("the gate repeats no old test for a move or a new name, but for any edit beside them", () => {
-  const path = "tests/cli/a_test.ts";
+Deno.test("the gate repeats no old test for a move, but for any edit beside it", () => {
+  const path = "tests/cli/proxy/a_test.ts";
+  const harness = "tests/support/harness/node.ts";
   const tree = new Map([
-    [path, 'import { open, Site } from "../../tools/harness/site.ts";\nnew Site("a b");'],
-    ["tools/harness/site.ts", importing("../../cli/main.ts")],
+    [path, 'import { open, start } from "../../support/harness/node.ts";\nstart("a b");'],
+    [harness, importing("../../../cli/main.ts")],
   ]);
-  const test =
-    `import {\n  InProcessCluster,\n  open,\n} from "../support/harness/in_process_cluster.ts";
-new InProcessCluster("a b");`;
-  const extentWith = (text: string, harness = importing("../../../cli/main.ts")) => {
-    const today = new Map([[path, text], ["tests/support/harness/in_process_cluster.ts", harness]]);
+  const test = `import {\n  open,\n  start,\n} from "../../../support/harness/node.ts";
+start("a b");`;
+  const extentWith = (text: string, ofHarness = tree.get(harness)!) => {
+    const today = new Map([["tests/cli/commands/proxy/a_test.ts", text], [harness, ofHarness]]);
     const release = { commit: RELEASES.at(-1)!, tree };
     return unlessCoveredBy(today)({ path, sources: [...tree.keys()] }, release);
   };
   assertEquals(extentWith(test), "none");
   assertEquals(extentWith(test, importing("../../../cli/mod.ts")), "quick");
-  assertEquals(extentWith(test.replace("in_process_cluster", "cluster")), "all");
-  assertEquals(extentWith(test.replace("new InProcess", "new ")), "all");
+  assertEquals(extentWith(test.replace("node.ts", "cluster.ts")), "all");
+  assertEquals(extentWith(test.replace("start(", "open(")), "all");
   assertEquals(extentWith(test.replace("a b", "a  b")), "all");
 });
 

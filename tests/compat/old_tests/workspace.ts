@@ -73,7 +73,6 @@ function configOf({ product, release, borrowed }: WorkspaceParts): object {
     ...config.scopes,
     "./examples/": ofTests,
     "./tests/": ofTests,
-    "./tools/harness/": ofTests,
     [`./${BORROWED}/`]: Object.fromEntries([...packages, ...members]),
   };
   // A test may start a program with this configuration to see it run without unstable features.
