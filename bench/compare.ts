@@ -13,6 +13,7 @@ import { ETCD, startEtcd } from "./compare/etcd_system.ts";
 import { reportStep, requireCommit, requireProgram, versionOf } from "./compare/task.ts";
 import { startRaftKv } from "./compare/raftkv_system.ts";
 import { startRedis } from "./compare/redis_system.ts";
+import { type Table, writeResult } from "./compare/result_file.ts";
 import { APPLICATIONS, DEPLOYED, KUBERNETES, PLAIN, type Setup, SETUPS } from "./compare/setup.ts";
 import { clusterRows, type Field, memoryRows, type Scale } from "./compare/suite.ts";
 import { type Row, standingTo, tableOf } from "./compare/table.ts";
@@ -122,12 +123,6 @@ const QUESTIONS: readonly Question[] = [
 if (flags.help) console.log(HELP);
 else Deno.exit(await bench());
 
-/** The rows of one setup. */
-interface Table {
-  readonly setup: Setup;
-  readonly rows: Row[];
-}
-
 async function bench(): Promise<number> {
   const scale = readFlags(TASK, () => scaleOf(flags.short ? SHORT : flags.check ? CHECK : FULL));
   const only = flags.setup ?? (flags.check ? APPLICATIONS.name : undefined);
@@ -163,7 +158,7 @@ async function bench(): Promise<number> {
   for (const { setup, rows } of tables) {
     if (rows.length > 0) console.log(`\n${setup.title}\n\n${tableOf(rows)}`);
   }
-  if (flags.out !== undefined) await write(flags.out, { tables, versions, scale });
+  if (flags.out !== undefined) await writeResult(flags.out, { tables, versions, scale });
   const behind = tables.flatMap(({ rows }) => rows).filter((row) =>
     standingTo("Baseline", row) === "behind"
   );
@@ -200,26 +195,4 @@ function scaleOf(base: Scale): Scale {
     memory: numberOf("memory", 0),
     keys: numberOf("keys", 0),
   };
-}
-
-async function write(
-  directory: string,
-  { tables, versions, scale }: {
-    readonly tables: readonly Table[];
-    readonly versions: Readonly<Record<string, string>>;
-    readonly scale: Scale;
-  },
-): Promise<void> {
-  await Deno.mkdir(directory, { recursive: true });
-  const about = {
-    date: new Date().toISOString(),
-    versions: { deno: Deno.version.deno, ...versions },
-    cores: navigator.hardwareConcurrency,
-    system: Deno.osRelease(),
-    scale,
-  };
-  await Deno.writeTextFile(
-    `${directory}/result.json`,
-    JSON.stringify({ about, tables }, null, 2) + "\n",
-  );
 }

@@ -45,9 +45,10 @@ export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
   readonly #baseline: string | undefined;
 
   constructor(deployment: Deployment, { flags = [], baseline }: Build) {
-    const { isSecure, site, delayMs } = deployment;
+    const { isSecure, isOpen, site, delayMs } = deployment;
+    const hasTokens = isSecure && !isOpen;
     super({ hasTls: isSecure, hasRelays: delayMs > 0 });
-    const security = isSecure ? { ...site.tls, ...site.closed } : {};
+    const security = { ...isSecure ? site.tls : {}, ...hasTokens ? site.closed : {} };
     this.#flags = [
       ...Object.entries(security).map(([name, value]) => `--${name}=${value}`),
       ...["--secret-file", site.path("secret"), ...flags],
@@ -56,7 +57,7 @@ export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
     this.#baseline = baseline;
     this.#deployment = deployment;
     this.#admin = this.owned.use(new HttpClient(site.read("ca.crt")));
-    this.#admin.token = isSecure ? site.root : undefined;
+    this.#admin.token = hasTokens ? site.root : undefined;
     this.#client = this.owned.use(new HttpClient(site.read("ca.crt")));
     const { founders, founderList } = this.network;
     this.nodes = founders.map((place) =>
@@ -69,7 +70,7 @@ export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
   }
 
   protected override async startNodes(): Promise<void> {
-    const { isSecure, hasClientCertificates, delayMs } = this.#deployment;
+    const { hasClientCertificates, delayMs } = this.#deployment;
     // The fourth place is for `replace`.
     const places = [...this.network.founders, this.network.vacantPlace(this.nodes)];
     if (delayMs > 0) this.owned.use(await startRelay(places, delayMs));
@@ -79,7 +80,9 @@ export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
     await runOrThrow(Deno.execPath(), [...RUN, this.path(BUNDLE), "--version"]);
     await super.startNodes();
     const leader = await this.#electMiddleNode();
-    if (isSecure) this.#client.token = await createToken(this.#admin, leader.url);
+    if (this.#admin.token !== undefined) {
+      this.#client.token = await createToken(this.#admin, leader.url);
+    }
     if (hasClientCertificates) await this.#bindCertificate(leader);
   }
 

@@ -8,8 +8,10 @@ export interface Setup {
   readonly name: string;
   /** The heading of its table. */
   readonly title: string;
-  /** Whether clients and peers use TLS. RaftKV then requires tokens, too. */
+  /** Whether clients and peers use TLS. RaftKV then requires tokens, too, unless it is open. */
   readonly isSecure: boolean;
+  /** Whether RaftKV requires no token despite TLS, like etcd. */
+  readonly isOpen?: boolean;
   /** Whether etcd requires a certificate of its clients. RaftKV then binds that to a role. */
   readonly hasClientCertificates?: boolean;
   /** The time that a message takes from one node to another, beyond that of loopback. */
@@ -29,6 +31,15 @@ export const APPLICATIONS: Setup = {
   ...DEPLOYED,
   name: "applications",
   title: "What applications store",
+};
+
+/** The setup of the client libraries. */
+export const CLIENTS: Setup = {
+  name: "clients",
+  title: "Client libraries with TLS",
+  isSecure: true,
+  isOpen: true,
+  delayMs: 0,
 };
 
 /** The setup that Redis has, too. */

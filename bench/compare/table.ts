@@ -13,6 +13,8 @@ export interface Row {
   readonly rounds: BySystem<readonly number[]>;
   /** Medians of the cores that the load generators used; empty if there was no load. */
   readonly generatorCores: BySystem<number>;
+  /** The least median ratio to etcd that RaftKV should reach, if it has an aim. */
+  readonly aim?: number;
 }
 
 /**
@@ -50,20 +52,27 @@ export function standingTo(column: SystemName, row: Row): "ahead" | "tie" | "beh
   return gains.every((gain) => gain < -TIE_SHARE) ? "behind" : "tie";
 }
 
+/** Whether a row has an aim, and its median ratio to etcd is absent or below it. */
+export function hasMissedAim(row: Row): boolean {
+  return row.aim !== undefined && (ratioTo("etcd", row)?.median ?? 0) < row.aim;
+}
+
 const COLUMNS: readonly SystemName[] = ["RaftKV", "Baseline", "etcd", "Redis"];
 
-/** Formats the medians, and compares RaftKV with the baseline and with etcd, as Markdown. */
+/** Formats the medians, and compares RaftKV with the baseline, etcd and its aims, as Markdown. */
 export function tableOf(rows: readonly Row[]): string {
   const columns = COLUMNS.filter((column) => rows.some(({ figures }) => column in figures));
   const others = columns.filter((column) => column === "Baseline" || column === "etcd");
+  const hasAims = rows.some(({ aim }) => aim !== undefined);
   const lines = rows.map((row) => [
     row.work,
     row.unit,
     ...columns.map((column) => figure(row.figures[column]?.median)),
     ...others.flatMap((other) => comparisonWith(other, row)),
+    ...hasAims ? [`${hasMissedAim(row) ? "missed: " : ""}${figure(row.aim)}`] : [],
   ]);
   const comparisons = others.flatMap((other) => [`÷ ${other} (range)`, "Rounds won"]);
-  return markdownOf(["Load", "Unit", ...columns, ...comparisons], lines);
+  return markdownOf(["Load", "Unit", ...columns, ...comparisons, ...hasAims ? ["Aim"] : []], lines);
 }
 
 /** Returns two cells: the median ratio with its range, and the rounds in which RaftKV did better. */

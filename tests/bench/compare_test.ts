@@ -76,6 +76,12 @@ Deno.test("The table has a column for each system measured, and the ratio to etc
   );
 });
 
+Deno.test("A table marks an aim that the median ratio misses", () => {
+  const lines = tableOf([{ ...ROW, aim: 3 }, { ...ROW, aim: 3.5 }, ROW]).split("\n");
+  const cells = lines.map((line) => line.split("|").at(-2)!.trim());
+  assertEquals(cells.toSpliced(1, 1), ["Aim", "3", "missed: 3.5", ""]);
+});
+
 Deno.test("Figures have three significant digits", () => {
   const figures = [16_175, 0.5678, 28, Infinity, undefined].map((value) => figure(value));
   assertEquals(figures, ["16,200", "0.568", "28", "∞", ""]);

@@ -22,6 +22,7 @@ const TOOLS = [
   ["stress locks", "tests/process/stress_locks.ts", "--rounds=many"],
   ["build binary", "tools/compile/main.ts", "--target=nowhere", "--output=", "cli/mod.ts"],
   ["bench compare", "bench/compare.ts", "--rounds=0"],
+  ["bench clients", "bench/clients.ts", "--rounds=0", "--seconds=x", "--node=/nowhere/node"],
   ["bench fleet", "bench/fleet.ts", "--runs=0", "--clients=c", "--events=flood", "--slow=101"],
   ["bench profile", "bench/profile.ts", "--clients=0"],
 ] as const;

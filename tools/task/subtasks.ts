@@ -78,6 +78,7 @@ export const SUBTASKS = {
       "Compare RaftKV with etcd under the same loads of gRPC",
       "run -A bench/compare.ts --setup etcd",
     ],
+    clients: ["Compare the client with npm's etcd3, in Deno and Node", "run -A bench/clients.ts"],
     watches: ["Compare the cost of watches with etcd's", "run -A bench/watches.ts"],
     fleet: [
       "Count lost leases of many clients under restarts and overload, beside etcd",

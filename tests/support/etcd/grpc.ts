@@ -3,7 +3,7 @@
 import { Buffer } from "node:buffer";
 import { createRequire } from "node:module";
 import { TemporaryDirectory } from "../harness/temporary_directory.ts";
-import { installLargePackage } from "../harness/large_package.ts";
+import { ETCD_PACKAGE, installLargePackage } from "../harness/large_package.ts";
 import {
   CALL_MS_MAX,
   type Credentials,
@@ -15,9 +15,6 @@ import {
   type Stream,
   withBytes,
 } from "./client.ts";
-
-/** The client of etcd for Node. */
-export const NODE_CLIENT = "etcd3@1.1.2";
 
 /** The values that the gateway leaves out. */
 const DEFAULTS: readonly unknown[] = ["0", false, "", "PUT", "NONE"];
@@ -93,7 +90,7 @@ export class GrpcClient implements EtcdClient {
 
 function loadLibrary() {
   using directory = new TemporaryDirectory();
-  installLargePackage(NODE_CLIENT, directory.path);
+  installLargePackage(ETCD_PACKAGE, directory.path);
   const root = Deno.realPathSync(`${directory.path}/node_modules/etcd3`);
   const require = createRequire(`${root}/`);
   // The package has renamed the values of the enumerations: `NotEqual` is `NOT_EQUAL` in etcd.

@@ -9,6 +9,9 @@ import { join } from "node:path";
 /** Deno's client of KV Connect for Node, with its backend on SQLite. */
 export const DENO_KV_PACKAGE = "@deno/kv@0.14.0";
 
+/** The client of etcd for Node. */
+export const ETCD_PACKAGE = "etcd3@1.1.2";
+
 /** Downloads `NAME@VERSION` unless it is cached, and loads it or one of its files, without types. */
 export function requireLargePackage(id: string, file = "") {
   const args = ["info", "--json", ...lockFlagsOf(id), `npm:${id}`];

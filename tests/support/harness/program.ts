@@ -63,6 +63,12 @@ export class Program implements AsyncDisposable {
     if (!this.#hasEnded) this.#child.kill(signal);
   }
 
+  /** Sends `text` to its standard input, which stays open. */
+  async write(text: string): Promise<void> {
+    const writer = this.#child.stdin.getWriter();
+    await writer.write(new TextEncoder().encode(text)).finally(() => writer.releaseLock());
+  }
+
   /** Sends `text` as its whole standard input. */
   async input(text: string): Promise<void> {
     const writer = this.#child.stdin.getWriter();

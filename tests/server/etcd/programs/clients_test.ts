@@ -4,9 +4,8 @@ import { assertEquals } from "@std/assert";
 import { Program } from "../../../support/harness/program.ts";
 import { TemporaryDirectory } from "../../../support/harness/temporary_directory.ts";
 import { until } from "../../../support/harness/until.ts";
-import { NODE_CLIENT } from "../../../support/etcd/grpc.ts";
 import { Servers } from "../../../support/etcd/servers.ts";
-import { installLargePackage } from "../../../support/harness/large_package.ts";
+import { ETCD_PACKAGE, installLargePackage } from "../../../support/harness/large_package.ts";
 import { needs, probe } from "../../../support/needs.ts";
 import { outputOf, whyFailing } from "./output.ts";
 import { call, compactAndRestart, startWithShortHistory } from "./restarts.ts";
@@ -76,7 +75,7 @@ needs(PYTHON_CLIENTS).test("Python's etcd3 and etcd3gw write, watch and lock", a
 
 needs("node").test("Node's etcd3 writes, watches, locks and elects", async () => {
   using directory = new TemporaryDirectory();
-  installLargePackage(NODE_CLIENT, directory.path);
+  installLargePackage(ETCD_PACKAGE, directory.path);
   await using servers = await Servers.start({ size: 1 });
   const args = [`${HERE}/client.cjs`, ...servers.urls];
   assertEquals(await linesOf(new Program("node", args, { cwd: directory.path })), [

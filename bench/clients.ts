@@ -1,0 +1,60 @@
+// The TypeScript client at RaftKV beside npm's `etcd3` at etcd: `deno task bench clients`.
+
+import { parseArgs } from "@std/cli/parse-args";
+import { isInstalled } from "../tests/support/harness/installed.ts";
+import { ETCD_PACKAGE } from "../tests/support/harness/large_package.ts";
+import { fromCaller } from "../tools/build_step.ts";
+import { readFlags, usageError } from "../tools/usage_error.ts";
+import { parseInteger } from "../tools/whole_number.ts";
+import { clientRows } from "./clients/rounds.ts";
+import { ETCD } from "./compare/etcd_system.ts";
+import { writeResult } from "./compare/result_file.ts";
+import { CLIENTS } from "./compare/setup.ts";
+import { hasMissedAim, tableOf } from "./compare/table.ts";
+import { reportStep, requireProgram, versionOf } from "./compare/task.ts";
+
+const HELP = `The TypeScript client at RaftKV beside npm's etcd3 at etcd, in Deno and in Node
+
+Usage: deno task bench clients [--rounds N] [--seconds N] [--node PATH] [--out DIR]
+
+  --rounds N   rounds of each load, the clients in turn, after one to warm up (8)
+  --seconds N  seconds of each load (1)
+  --node PATH  the program of Node (node)
+  --out DIR    where result.json is written (not written if not given)
+
+The exit code is 1 if a call fails, or a median ratio misses its aim. To profile a client, run
+bench/clients/caller.ts by itself: its first lines say how.
+
+It needs Linux, and: apt-get install etcd-server nodejs`;
+
+const TASK = "bench clients";
+
+const flags = parseArgs(Deno.args, {
+  boolean: ["help"],
+  string: ["rounds", "seconds", "node", "out"],
+  unknown: (flag) => usageError(TASK, `Cannot take ${flag}`),
+});
+
+if (flags.help) console.log(HELP);
+else Deno.exit(await bench());
+
+async function bench(): Promise<number> {
+  const scale = readFlags(TASK, () => ({
+    rounds: parseInteger("rounds", { text: flags.rounds, base: 8, min: 1 }),
+    seconds: parseInteger("seconds", { text: flags.seconds, base: 1, min: 1 }),
+  }));
+  // A relative path would not hold in the directory of the clients.
+  const node = flags.node?.includes("/") ? fromCaller(flags.node) : flags.node ?? "node";
+  if (node === "" || !isInstalled(node)) usageError(TASK, `Cannot find Node as "${node}"`);
+  await requireProgram(ETCD, "etcd-server");
+  const versions = { node: (await versionOf(node))!, etcd: (await versionOf(ETCD))! };
+
+  const rows = await clientRows({ ...scale, node, onStep: reportStep });
+  console.log(`Deno ${Deno.version.deno}, Node ${versions.node}, etcd ${versions.etcd}`);
+  console.log(`Each rate of @raftkv/client is divided by that of ${ETCD_PACKAGE} in its runtime.`);
+  console.log(`\n${CLIENTS.title}\n\n${tableOf(rows)}`);
+  if (flags.out !== undefined) {
+    await writeResult(flags.out, { tables: [{ setup: CLIENTS, rows }], versions, scale });
+  }
+  return rows.some(hasMissedAim) ? 1 : 0;
+}

@@ -1,0 +1,29 @@
+// The benchmark of the client libraries reaches real nodes, and counts no failed call.
+
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { buildCaller, CallerProcess } from "../../bench/clients/caller_process.ts";
+import { clientRows } from "../../bench/clients/rounds.ts";
+import { ETCD } from "../../bench/compare/etcd_system.ts";
+import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
+import { LINUX, needs } from "../support/needs.ts";
+
+needs(LINUX, ETCD, "node").test("Both libraries run each load in Deno and in Node", async () => {
+  const rows = await clientRows({ rounds: 1, seconds: 0.01, node: "node", onStep: () => {} });
+  assertEquals(rows.length, 8);
+  for (const { work, figures } of rows) {
+    assert(figures.RaftKV!.median > 0 && figures.etcd!.median > 0, work);
+  }
+});
+
+needs("node").test("A refused call fails its load, with the cause", async () => {
+  await using site = new InProcessCluster();
+  const [directory, caFile] = [site.files.path, site.path("ca.crt")];
+  await buildCaller(directory);
+  const nodes = [await site.start({ ...site.tls, ...site.closed })];
+  await using caller = new CallerProcess({ name: "RaftKV", nodes }, {
+    command: ["node"],
+    directory,
+    caFile,
+  });
+  await assertRejects(() => caller.run("put,100,2,0.01"), Error, "unauthenticated");
+});
