@@ -27,7 +27,8 @@ export { writeCostOf } from "./kv/commands/command_traits.ts";
 export { memberNamed } from "./raft/member_name.ts";
 export { succession } from "./replica/healing.ts";
 export { lacksMemory } from "./replica/learner_quota.ts";
-export { freeBytes, lastingBytes, transientBytes } from "./codec/transient_bytes.ts";
+export { freeBytes } from "./codec/free_bytes.ts";
+export { lastingBytes, transientBytes } from "./codec/transient_bytes.ts";
 export { encodeRequest, quotasIn } from "./kv/commands/command_codec.ts";
 export { quotaKeeping } from "./kv/memory/quota.ts";
 export {

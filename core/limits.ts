@@ -1,4 +1,9 @@
-// All limits of the store, and the relations between them.
+/**
+ * All limits of the store, and the relations between them. It is an internal entry point of its own,
+ * since `mod.ts` would bring all of Raft into a client.
+ *
+ * @module
+ */
 
 import { invariant } from "./assert.ts";
 

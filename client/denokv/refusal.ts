@@ -1,8 +1,8 @@
 // The limits of requests, and the errors of those that are never sent. Programs match the messages of
 // `Deno.Kv`, so those keep their spelling.
 
-import { LIMITS } from "@raftkv/core";
 import { REQUEST_MAX } from "@raftkv/core/kv-connect";
+import { LIMITS } from "@raftkv/core/limits/internal";
 
 /** The greatest sizes and counts in a request. */
 export const MAX = {

@@ -3,6 +3,7 @@
 import { KvError } from "../kv_error.ts";
 import type { Kv } from "../kv.ts";
 import { backoffMs } from "../time/backoff.ts";
+import { deferred } from "../time/deferred.ts";
 import { onAbort, RequestScope } from "../time/request_scope.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
 import { type Value, valueFields } from "../txn/value.ts";
@@ -66,7 +67,7 @@ export class Registration implements AsyncDisposable {
   readonly #ttl: number;
   readonly #closing = new AbortController();
   readonly #scope: RequestScope;
-  readonly #listed = Promise.withResolvers<void>();
+  readonly #listed = deferred();
   readonly #keeping: Promise<void>;
   #wasListed = false;
   #lease: KeepAlive | null = null;

@@ -4,6 +4,7 @@ import type { Json } from "@raftkv/core/api";
 import { compareKeys } from "../bulk/key_order.ts";
 import { SchemaError } from "../collection/standard_schema.ts";
 import { backoffMs } from "../time/backoff.ts";
+import { deferred } from "../time/deferred.ts";
 import { onAbort, RequestScope } from "../time/request_scope.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
 import type { WatchEvent } from "./watch_event.ts";
@@ -73,7 +74,7 @@ export class Mirror<T = Json> implements AsyncDisposable {
   /** The values of the store that hold the pending changes back. */
   readonly #invalid = new Map<string, SchemaError>();
   /** Resolves at the next change, invalid value or end. */
-  #changed = Promise.withResolvers<void>();
+  #changed = deferred();
 
   /** Resolves once the mirror is loaded. */
   static async open<T>(context: MirrorContext, source: MirrorSource<T>): Promise<Mirror<T>> {
@@ -238,7 +239,7 @@ export class Mirror<T = Json> implements AsyncDisposable {
 
   #wake(): void {
     this.#changed.resolve();
-    this.#changed = Promise.withResolvers();
+    this.#changed = deferred();
   }
 
   #throwIfInvalid(): void {

@@ -6,16 +6,11 @@
 // never shows the bytes of another request, as that of a reused buffer would.
 
 /** The buffer of one array. No slab and no block of the store is one. */
-class TransientBuffer extends ArrayBuffer {}
+export class TransientBuffer extends ArrayBuffer {}
 
-/** Returns zeros that {@linkcode freeBytes} can free. Otherwise the garbage collector does. */
+/** Returns zeros that `freeBytes` can free. Otherwise the garbage collector does. */
 export function transientBytes(sizeBytes: number): Uint8Array {
   return new Uint8Array(new TransientBuffer(sizeBytes));
-}
-
-/** Frees the whole array of {@linkcode transientBytes} that `bytes` is a view of. It leaves any other alone. */
-export function freeBytes({ buffer }: Uint8Array): void {
-  if (buffer instanceof TransientBuffer && !buffer.detached) buffer.transfer(0);
 }
 
 /** Returns bytes that freeing does not affect: the given ones, or a copy if those are transient. */

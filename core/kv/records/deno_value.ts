@@ -10,6 +10,7 @@
 //
 // Sums read and write numbers here byte by byte, since replicas on different runtimes must agree.
 
+import { fromHex, toHex } from "../../bytes.ts";
 import { ByteReader } from "../../codec/byte_reader.ts";
 import { bytesOf, toBinaryString } from "../../codec/byte_string.ts";
 import { ByteWriter } from "../../codec/byte_writer.ts";
@@ -128,7 +129,7 @@ function readV8Numeric(reader: ByteReader): Numeric | null {
 export function readV8BigInt(reader: ByteReader): bigint | null {
   const sizeAndSign = reader.varint();
   if (sizeAndSign > 2 * BIGINT_BYTES_MAX + 1) return null;
-  const hex = `0x0${reader.raw(Math.floor(sizeAndSign / 2)).toReversed().toHex()}`;
+  const hex = `0x0${toHex(toBinaryString(reader.raw(Math.floor(sizeAndSign / 2)).toReversed()))}`;
   return sizeAndSign % 2 === 1 ? -BigInt(hex) : BigInt(hex);
 }
 
@@ -139,7 +140,7 @@ export function writeV8BigInt(writer: ByteWriter, value: bigint, tag: number = B
   const hex = digits.padStart(Math.ceil(digits.length / 16) * 16, "0");
   writer.u8(tag);
   writer.varint(hex.length + (value < 0n ? 1 : 0));
-  writer.raw(Uint8Array.fromHex(hex).reverse());
+  writer.raw(bytesOf(fromHex(hex)).reverse());
 }
 
 function hasMarker(bytes: Uint8Array): boolean {

@@ -1,0 +1,14 @@
+// A promise that its owner resolves. Node 20 lacks `Promise.withResolvers`.
+
+/** A promise, and the function that resolves it. */
+export interface Deferred {
+  readonly promise: Promise<void>;
+  readonly resolve: () => void;
+}
+
+/** Returns a pending promise with its function. */
+export function deferred(): Deferred {
+  let resolve = () => {};
+  const promise = new Promise<void>((given) => resolve = given);
+  return { promise, resolve };
+}
