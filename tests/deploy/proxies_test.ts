@@ -11,8 +11,7 @@ import { Etcdctl, printed } from "../server/etcd/programs/etcdctl.ts";
 import { Hosts, IDS } from "../server/membership/hosts.ts";
 import { ETCDCTL } from "../support/etcd/servers.ts";
 import { needs } from "../support/needs.ts";
-import { ask } from "./ask.ts";
-import { PROXIES } from "./proxies.ts";
+import { PROXIES, untilServing } from "./proxies.ts";
 
 /** The nodes, and the URL of their proxy. */
 interface Front {
@@ -105,9 +104,7 @@ for (const [name, { program, path, start }] of Object.entries(PROXIES)) {
     const front = { hosts, url: `https://localhost:${ports.numbers[0]}${path}` };
     const ca = hosts.site.read("ca.crt");
     await using proxy = start(hosts, ports.numbers[0]!);
-    const isServing = async () => (await ask(`${front.url}/livez`, { ca })).status === 200;
-    await until(name, async () => proxy.hasEnded || await isServing());
-    assert(!proxy.hasEnded, proxy.stdout + proxy.stderr);
+    await untilServing(proxy, { url: front.url, ca });
 
     await t.step("keys and watches over a WebSocket", () => useKeysAndWatches(front, {}));
     await t.step("the same over HTTP", () => useKeysAndWatches(front, { webSocket: false }));

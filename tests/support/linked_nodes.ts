@@ -1,11 +1,11 @@
 // Three real nodes in this process, whose messages to each other a test can hold back and release.
 
 import { loadNodeConfig, type RunningNode } from "@raftkv/server";
-import { type Host, startNodeOn, systemHost } from "@raftkv/server/internal";
-import type { PeerSocket } from "@raftkv/transport";
+import { startNodeOn } from "@raftkv/server/internal";
 import { Ports } from "./harness/ports.ts";
 import { TemporaryDirectory } from "./harness/temporary_directory.ts";
 import { until } from "./harness/until.ts";
+import { HeldLinks } from "./held_links.ts";
 
 const IDS = ["n1", "n2", "n3"];
 
@@ -14,8 +14,7 @@ export class LinkedNodes implements AsyncDisposable {
   readonly #ports = new Ports();
   readonly #files = new TemporaryDirectory();
   readonly #running = new Map<string, RunningNode>();
-  #isHeld: (from: string, to: string) => boolean = () => false;
-  #held: (() => void)[] = [];
+  readonly #links = new HeldLinks((port) => IDS[this.#ports.numbers.indexOf(port)]);
 
   /** Starts a new cluster, in which n1 follows. */
   static async start(): Promise<LinkedNodes> {
@@ -54,7 +53,7 @@ export class LinkedNodes implements AsyncDisposable {
       "election-timeout-ms-max": `${2 * electionTimeoutMs}`,
     };
     const config = loadNodeConfig({ flags, env: {}, file: null });
-    this.#running.set(id, await startNodeOn(this.#hostOf(id), config));
+    this.#running.set(id, await startNodeOn(this.#links.hostOf(id), config));
   }
 
   /** Stops nodes cleanly. A leader goes last, so that it hands over to none of them. */
@@ -80,13 +79,12 @@ export class LinkedNodes implements AsyncDisposable {
 
   /** Holds back the messages of some directions, as a network does that no node sees fail. */
   hold(isHeld: (from: string, to: string) => boolean): void {
-    this.#isHeld = isHeld;
+    this.#links.hold(isHeld);
   }
 
   /** Delivers all that was held back, and holds nothing more. */
   release(): void {
-    this.#isHeld = () => false;
-    for (const deliver of this.#held.splice(0)) deliver();
+    this.#links.release();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -94,32 +92,5 @@ export class LinkedNodes implements AsyncDisposable {
     await this.stop(...IDS);
     this.#files[Symbol.dispose]();
     this.#ports[Symbol.dispose]();
-  }
-
-  #hostOf(id: string): Host {
-    const dialPeer: Host["network"]["dialPeer"] = (url, certificates) => {
-      const peer = IDS[this.#ports.numbers.indexOf(Number(new URL(url).port))]!;
-      return this.#holding(systemHost.network.dialPeer(url, certificates), { id, peer });
-    };
-    return { ...systemHost, network: { ...systemHost.network, dialPeer } };
-  }
-
-  /** Wraps the end of a link that `id` has dialled. Both directions pass it. */
-  #holding(socket: PeerSocket, { id, peer }: { id: string; peer: string }): PeerSocket {
-    const carry = (isHeld: boolean, deliver: () => void) =>
-      isHeld ? void this.#held.push(deliver) : deliver();
-    return {
-      get bufferedBytes() {
-        return socket.bufferedBytes;
-      },
-      listen: (handlers) =>
-        socket.listen({
-          ...handlers,
-          onMessage: (bytes) => carry(this.#isHeld(peer, id), () => handlers.onMessage(bytes)),
-        }),
-      send: (bytes) => carry(this.#isHeld(id, peer), () => socket.send(bytes)),
-      close: () => socket.close(),
-      terminate: () => socket.terminate(),
-    };
   }
 }

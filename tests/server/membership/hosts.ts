@@ -3,6 +3,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import type { Kv } from "@raftkv/client";
 import type { RunningNode } from "@raftkv/server";
+import { type Host, systemHost } from "@raftkv/server/internal";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { Ports } from "../../support/harness/ports.ts";
@@ -22,10 +23,18 @@ export class Hosts implements AsyncDisposable {
   readonly list = IDS.map((id) => `${id}=${this.url(id)}`).join();
 
   readonly #flags: Readonly<Record<string, string>>;
+  readonly #hostOf: (id: string) => Host;
 
-  /** @param flags Further settings of the nodes that `start` starts. */
-  constructor(flags: Readonly<Record<string, string>> = {}) {
+  /**
+   * @param flags Further settings of the nodes that `start` starts.
+   * @param hostOf Returns what a node runs on.
+   */
+  constructor(
+    flags: Readonly<Record<string, string>> = {},
+    hostOf: (id: string) => Host = () => systemHost,
+  ) {
     this.#flags = flags;
+    this.#hostOf = hostOf;
   }
 
   url(id: string): string {
@@ -53,7 +62,7 @@ export class Hosts implements AsyncDisposable {
       "election-timeout-ms-min": "400",
       "election-timeout-ms-max": "800",
       ...flags,
-    });
+    }, this.#hostOf(id));
     this.#nodes.set(id, node);
   }
 

@@ -1,7 +1,8 @@
 // Nodes in this process with the files of `raftkv certs`, and their clients.
 
 import { connect, type ConnectOptions, type Kv } from "@raftkv/client";
-import { loadNodeConfig, type NodeEvent, type RunningNode, startNode } from "@raftkv/server";
+import { loadNodeConfig, type NodeEvent, type RunningNode } from "@raftkv/server";
+import { type Host, startNodeOn, systemHost } from "@raftkv/server/internal";
 import { parseSubjects, writeCredentials } from "../../../cli/commands/certs/directory.ts";
 import { TemporaryDirectory } from "./temporary_directory.ts";
 
@@ -47,14 +48,14 @@ export class InProcessCluster implements AsyncDisposable {
     };
   }
 
-  async start(given: Flags = {}): Promise<RunningNode> {
+  async start(given: Flags = {}, host: Host = systemHost): Promise<RunningNode> {
     const flags = {
       listen: "127.0.0.1:0",
       data: this.path(given.id ?? "n1"),
       "secret-file": this.path("secret"),
       ...given,
     };
-    const node = await startNode(loadNodeConfig({ flags, env: {}, file: null }), {
+    const node = await startNodeOn(host, loadNodeConfig({ flags, env: {}, file: null }), {
       onEvent: (event) => this.events.push(event),
       signal: this.#ended.signal,
     });
