@@ -81,9 +81,16 @@ export interface Kept {
 
 /** Adds the exact value to an entry. */
 export function keepRaw<T extends object>(holder: T, raw: RawValue): T & Kept {
-  const beside = { raw: { value: raw }, bytes: { get: () => raw.bytes } };
-  return Object.defineProperties(holder, beside) as T & Kept;
+  Object.defineProperty(holder, "raw", { value: raw });
+  return Object.defineProperty(holder, "bytes", BYTES) as T & Kept;
 }
+
+/** All entries share one getter, so that the engine gives them one shape. */
+const BYTES = {
+  get(this: Kept): Uint8Array {
+    return this.raw.bytes;
+  },
+};
 
 /** Returns the exact value of an entry, or its value as JSON if it is a copy. */
 export function rawOf(entry: Pick<KeyValueJson, "value" | "encoding">): RawValue {
@@ -233,9 +240,16 @@ function read(text: string, take: (raw: RawValue, holder: object) => unknown): u
     done = at;
   }
   if (values.length === 0) return JSON.parse(text);
-  return JSON.parse(rest + text.slice(done), function (this: { encoding?: unknown }, name, part) {
-    if (name !== "value" || Array.isArray(this)) return part;
-    const encoding = this.encoding === "base64" ? "base64" : undefined;
-    return take(new RawValue(values[part] ?? "", encoding), this);
-  });
+  // A reviver would take three times as long.
+  const restore = (part: unknown): void => {
+    if (typeof part !== "object" || part === null) return;
+    Object.values(part).forEach(restore);
+    if (!Object.hasOwn(part, "value")) return;
+    const holder = part as { value: unknown; readonly encoding?: unknown };
+    const encoding = holder.encoding === "base64" ? "base64" : undefined;
+    holder.value = take(new RawValue(values[holder.value as number] ?? "", encoding), holder);
+  };
+  const parsed: unknown = JSON.parse(rest + text.slice(done));
+  restore(parsed);
+  return parsed;
 }
