@@ -55,7 +55,8 @@ export interface ConnectOptions<Token extends TokenSource = string> {
   readonly fetchOnce?: Fetch;
   /**
    * Opens the WebSockets that carry all requests, one for each node; false to use HTTP only. If not
-   * given, the client uses the runtime's. It falls back to HTTP if no socket can be opened.
+   * given, the client has its own in Deno and Node, and elsewhere uses the runtime's. It falls back to
+   * HTTP if no socket can be opened.
    */
   readonly webSocket?: OpenSocket | false;
   /**

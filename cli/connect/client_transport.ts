@@ -6,6 +6,7 @@
 import { ApiError } from "@raftkv/core/api";
 import type { ConnectOptions } from "@raftkv/client";
 import { type Lookups, systemLookups } from "@raftkv/client/lookups/internal";
+import { runtimeSockets } from "@raftkv/client/sockets/internal";
 import { explainTlsFailure } from "@raftkv/server/credentials";
 import { type DirectWay, directWay, isLoopback } from "@raftkv/server/direct";
 import { saysRefused } from "../failures.ts";
@@ -75,8 +76,7 @@ export function clientTransport(
     fetch: send,
     // Deno streams a blob, and cannot send a stream again when a connection breaks.
     fetchOnce: (url, init) => send(url, { ...init, body: new Blob([init.body as BlobPart ?? ""]) }),
-    webSocket: (url, protocol) =>
-      new WebSocket(url, { protocols: [protocol], ...connections.to(url) }),
+    webSocket: runtimeSockets(host.tls, (url) => connections.to(url)),
     lookups: systemLookups,
     onClose: () => Promise.resolve(connections.close()),
   };

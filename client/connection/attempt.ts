@@ -95,10 +95,15 @@ export interface Attempt {
   readonly isBackground?: boolean;
   /** Whether it needs only the source of a response, so that a ping on the socket may stand for it. */
   readonly mayPing?: boolean;
-  /** Whether another attempt of its request waits in vain at this endpoint, so that it needs another connection. */
-  readonly isRepeat?: boolean;
+  /**
+   * The start of another attempt of its request that waits in vain at this endpoint, by the timers' clock.
+   * It then needs another connection.
+   */
+  readonly repeatsMs?: number | undefined;
   /** Called if a socket carries it. The argument tells whether that has shown signs of life since. */
   readonly onSocket?: (isHeard: () => boolean) => void;
+  /** Called if it waits at a node without a leader, and the endpoint has led to a node that has one. */
+  readonly onStranded?: (() => void) | undefined;
 }
 
 /** The reasons for which a request ends one of its attempts and does not give up. */

@@ -3,10 +3,10 @@
 // - A dial outlives the attempts that wait for it, and serves the next. Dials and silent sockets have time
 //   limits of their own (limits.ts).
 // - An attempt that is no longer needed leaves its connection open.
-// - An idle client ends its dials and sockets, which would keep its process alive.
+// - An idle client keeps no timer and no dial, and no socket that would keep its process alive.
 //
 // Each node has a channel (channel.ts), which prefers a WebSocket (socket_channel.ts) to HTTP
-// (http_channel.ts). Nothing in this folder retries a request or chooses a node.
+// (http_channel.ts). runtime_sockets.ts says how a runtime opens one. Nothing in this folder retries a request or chooses a node.
 
 import type { Timers } from "../time/timers.ts";
 import type { Attempt, AttemptResult } from "./attempt.ts";
@@ -19,14 +19,20 @@ import type { OpenWatch } from "./watch_stream.ts";
 /** The options of {@linkcode Connections}. */
 export type ConnectionsContext = Pick<
   ChannelContext,
-  "timers" | "random" | "store" | "onAnnounced"
+  "timers" | "random" | "store" | "mayBeProxy" | "onAnnounced"
 >;
+
+/** The greatest number of watches in a channel. A node takes 1,024 on a socket. */
+const WATCHES_MAX = 1_000;
 
 /** The channels of one client. */
 export class Connections {
   readonly #context: ChannelContext;
   readonly #timers: Timers;
-  readonly #channels = new Map<string, Channel>();
+  /** The channels of each endpoint. The first carries the requests, and further ones only watches. */
+  readonly #channels = new Map<string, Channel[]>();
+  /** The number of watches in each channel, with those that wait for a connection. */
+  readonly #watches = new Map<Channel, number>();
   /** The number of the program's attempts, and of its watches that wait for a connection. */
   #users = 0;
   /** The last time at which the program had an attempt, or a watch on a socket. */
@@ -35,7 +41,7 @@ export class Connections {
   #isClosed = false;
 
   constructor(transport: Transport, context: ConnectionsContext) {
-    this.#context = { ...transport, ...context, onChange: () => this.#scheduleReview(IDLE_MS) };
+    this.#context = { ...transport, ...context, onChange: () => this.#onChange() };
     this.#timers = context.timers;
   }
 
@@ -45,18 +51,18 @@ export class Connections {
     attempt: Attempt,
     fetch: Fetch = this.#context.fetch,
   ): Promise<AttemptResult> => {
-    const result = this.#channelOf(endpoint).send(attempt, fetch);
+    const result = this.#channelOf(endpoint, () => true).send(attempt, fetch);
     return attempt.isBackground ? result : this.#inUse(result);
   };
 
-  /** Opens a watch. */
+  /** Opens a watch. The caller must abort its signal in the end. */
   readonly watch: OpenWatch = this.#watch.bind(this);
 
   /** Closes all sockets, and ends all dials. The caller has ended the attempts and watches. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#cancelReview?.();
-    const closing = [...this.#channels.values()].flatMap((channel) => channel.close() ?? []);
+    const closing = [...this.#watches.keys()].flatMap((channel) => channel.close());
     if (closing.length === 0) return;
     let cancel = () => {};
     // A node that hangs does not confirm the end.
@@ -68,7 +74,12 @@ export class Connections {
   }
 
   async *#watch(...[endpoint, fields, signal]: Parameters<OpenWatch>): ReturnType<OpenWatch> {
-    yield* await this.#inUse(this.#channelOf(endpoint).openWatch(fields, signal));
+    signal.throwIfAborted();
+    const watches = this.#watches;
+    const channel = this.#channelOf(endpoint, (each) => watches.get(each)! < WATCHES_MAX);
+    watches.set(channel, watches.get(channel)! + 1);
+    signal.addEventListener("abort", () => watches.set(channel, watches.get(channel)! - 1));
+    yield* await this.#inUse(channel.openWatch(fields, signal));
   }
 
   async #inUse<T>(work: Promise<T>): Promise<T> {
@@ -81,13 +92,24 @@ export class Connections {
     }
   }
 
-  #channelOf(endpoint: string): Channel {
-    let channel = this.#channels.get(endpoint);
+  #channelOf(endpoint: string, fits: (channel: Channel) => boolean): Channel {
+    const channels = this.#channels.get(endpoint) ?? [];
+    let channel = channels.find(fits);
     if (channel === undefined) {
-      this.#channels.set(endpoint, channel = new Channel(endpoint, this.#context));
-      if (this.#isClosed) void channel.close();
+      channel = new Channel(endpoint, this.#context);
+      this.#channels.set(endpoint, [...channels, channel]);
+      this.#watches.set(channel, 0);
+      if (this.#isClosed) channel.close();
     }
     return channel;
+  }
+
+  #onChange(): void {
+    for (const channel of this.#watches.keys()) {
+      if (channel.needsReview) return this.#scheduleReview(IDLE_MS);
+    }
+    this.#cancelReview?.();
+    this.#cancelReview = null;
   }
 
   #scheduleReview(delayMs: number): void {
@@ -96,11 +118,12 @@ export class Connections {
   }
 
   #review(): void {
-    const channels = [...this.#channels.values()];
+    const channels = [...this.#watches.keys()];
     const nowMs = this.#timers.nowMs();
     if (this.#users > 0 || channels.some((channel) => channel.hasWatches)) this.#usedMs = nowMs;
     const idleMs = nowMs - this.#usedMs;
     for (const channel of channels) channel.review(idleMs);
+    this.#cancelReview?.();
     this.#cancelReview = null;
     if (!channels.some((channel) => channel.needsReview)) return;
     // The sockets of a script close as soon as it has been idle for long enough.

@@ -1,7 +1,10 @@
 // The times of connections, in milliseconds. None of them depends on a request's timeout.
 
-/** The time without a request or watch after which a socket is closed. */
+/** The time without a request or watch after which a socket is closed if it would keep the process alive. */
 export const IDLE_MS = 500;
+
+/** The same for any other socket. A node keeps an idle HTTP connection as long. */
+export const KEEP_MS = 60_000;
 
 /** The time after which a dial or a ping is slow. The client then also tries HTTP. */
 export const SLOW_MS = 1_000;
@@ -12,8 +15,11 @@ export const SLOW_MS = 1_000;
  */
 export const PATIENCE_MS = 3_000;
 
-/** The time limit of a dial, as in gRPC. A socket that is known to be useless gets half of it. */
+/** The time limit of a dial, as in gRPC. */
 export const DIAL_MS_MAX = 20_000;
+
+/** The time after which a silent socket is given up. So is a dial, if its node responds over HTTP. */
+export const SILENT_MS_MAX = DIAL_MS_MAX / 2;
 
 /** Whether a dial of this age must end, in a client that has been idle for this time. */
 export function hasOutstayed(

@@ -20,13 +20,12 @@ export interface Incoming extends AsyncIterable<Uint8Array> {
   destroy(): void;
 }
 
-/** Returns a transport without WebSockets. */
+/** Returns a `fetch` with connections of its own. */
 export function nodeTransport(
   builtIn: (name: string) => unknown,
   tls: TlsOptions,
 ): {
   readonly fetch: Fetch;
-  readonly webSocket: false;
   readonly lookups: Lookups;
   readonly close: () => void;
 } {
@@ -44,7 +43,7 @@ export function nodeTransport(
       headers: incoming.headers,
     });
   };
-  return { fetch, webSocket: false, lookups, close: () => agent.destroy() };
+  return { fetch, lookups, close: () => agent.destroy() };
 }
 
 /** Returns the content of a stream of Node. */

@@ -20,6 +20,12 @@ export interface SocketLike {
   addEventListener(type: "message", listener: (event: { readonly data: unknown }) => void): void;
 }
 
+/** A socket that the client may have opened itself. */
+export interface ClientSocket extends SocketLike {
+  /** Sets whether it keeps the process alive. A socket with this method closes by itself when it stays idle. */
+  setReferenced?(isReferenced: boolean): void;
+}
+
 /** Opens a WebSocket, as `new WebSocket` does. */
 export type OpenSocket = (url: string, protocol: string) => SocketLike;
 
@@ -27,7 +33,11 @@ export type OpenSocket = (url: string, protocol: string) => SocketLike;
 export type SocketMessage = Readonly<Record<string, unknown>>;
 
 /** Called with each message of a request or watch, and with null when the connection has ended. */
-export type Listener = (message: SocketMessage | null) => void;
+export interface Listener {
+  (message: SocketMessage | null): void;
+  /** Called if its node has no leader, and another socket has found a node that has one. */
+  onStranded?: (() => void) | undefined;
+}
 
 const PROTOCOL = "raftkv.v1";
 /** The greatest number of messages in a frame. */
@@ -44,7 +54,7 @@ export interface SocketContext {
   readonly timers: Timers;
   /** Called when a node announces a new leader, new members or the id of its store. */
   readonly onAnnounced: (endpoint: string, from: ResponseSource) => void;
-  /** Called when the socket has opened or ended, and when a message ends its silence. */
+  /** Called when the socket has opened, ended, become busy or idle, or been heard after a silence. */
   readonly onChange: () => void;
 }
 
@@ -54,13 +64,16 @@ export class Socket {
   readonly closed: Promise<void>;
   readonly #timers: Timers;
   readonly #onChange: () => void;
-  readonly #socket: SocketLike;
+  readonly #socket: ClientSocket;
   readonly #listeners = new Map<number, Listener>();
   readonly #watches = new Map<number, Listener>();
   #outgoing: string[] = [];
   #ids = 0;
-  #isEnded = false;
-  #hasOpened = false;
+  #state: "opening" | "open" | "retired" | "closed" = "opening";
+  #isReferenced = true;
+  #openedMs = Infinity;
+  /** The time at which the node has opened the socket, or has last had a leader. */
+  #ledMs = Infinity;
   #heardMs: number;
   /** The time since which the node owes a message; null if it owes none. */
   #owedMs: number | null = null;
@@ -76,33 +89,33 @@ export class Socket {
     const socket = open(endpoint.replace(/^http/, "ws") + OPERATIONS.webSocket.path, PROTOCOL);
     this.#socket = socket;
     socket.addEventListener("message", ({ data }) => {
-      if (this.#isEnded) return;
+      if (this.#state === "closed") return;
       this.#heardMs = timers.nowMs();
       for (const message of messagesIn(data)) {
         this.#onMessage(message);
-        if (message["type"] === "leader") onAnnounced(endpoint, this.#from);
+        if (message["type"] === "leader" && !this.isEnded) onAnnounced(endpoint, this.#from);
       }
       this.#onHeard();
     });
-    // The close event follows every error.
-    socket.addEventListener("error", () => {});
     this.closed = new Promise((resolve) => {
-      socket.addEventListener("close", () => {
+      const onEnded = () => {
         this.#end();
         resolve();
-      });
+      };
+      socket.addEventListener("close", onEnded);
+      // In Node 22, no close event follows a failed dial.
+      socket.addEventListener("error", onEnded);
     });
   }
 
-  /** Whether the node has sent its `hello`. */
-  get hasOpened(): boolean {
-    return this.#hasOpened;
+  /** The time at which the node sent its `hello`; infinite if it has not. */
+  get openedMs(): number {
+    return this.#openedMs;
   }
 
-  /** Whether it is open, and not silent. */
+  /** Whether it takes new requests, and is not silent. */
   get isReady(): boolean {
-    if (!this.#hasOpened || this.#isEnded || this.#isDoubted) return false;
-    return this.#askedMs === null || this.#timers.nowMs() - this.#askedMs < SLOW_MS;
+    return this.#state === "open" && !this.#isDoubted && this.silentMs < SLOW_MS;
   }
 
   /** The time of the dial or ping to which nothing has arrived; null if there is none. */
@@ -110,9 +123,29 @@ export class Socket {
     return this.#askedMs;
   }
 
-  /** Whether the connection has ended. */
+  /** The age of that dial or ping; 0 if there is none. */
+  get silentMs(): number {
+    return this.#askedMs === null ? 0 : this.#timers.nowMs() - this.#askedMs;
+  }
+
+  /** The time for which the node of an open socket has had no leader; 0 if it has one. */
+  get leaderlessMs(): number {
+    return this.#from.leaderId === null ? this.#timers.nowMs() - this.#ledMs : 0;
+  }
+
+  /** Whether it is retired or closed. */
   get isEnded(): boolean {
-    return this.#isEnded;
+    return this.#state === "retired" || this.#state === "closed";
+  }
+
+  /** Whether it carries a request or a watch. */
+  get isBusy(): boolean {
+    return this.#listeners.size > 0 || this.hasWatches;
+  }
+
+  /** Whether it is idle and does not keep the process alive, and the node owes it nothing. */
+  get isAtRest(): boolean {
+    return !this.#isReferenced && this.#owedMs === null && "setReferenced" in this.#socket;
   }
 
   /** Whether it carries a watch. */
@@ -130,6 +163,11 @@ export class Socket {
     return this.#heardMs;
   }
 
+  /** The age of that message. */
+  get quietMs(): number {
+    return this.#timers.nowMs() - this.#heardMs;
+  }
+
   /**
    * Sends a request. `listener` is called with the response, or null.
    *
@@ -141,7 +179,7 @@ export class Socket {
     const text = messageText({ id, ...fields });
     if (text.length > FRAME_LENGTH_MAX || isTooDeep(text)) return null;
     this.#ids = id;
-    if (this.#isEnded) {
+    if (this.#state === "closed") {
       listener?.(null);
       return id;
     }
@@ -150,6 +188,7 @@ export class Socket {
     this.#outgoing.push(text);
     // Requests of the same turn of the event loop share a frame. Fake timers would hold `queueMicrotask`.
     if (this.#outgoing.length === 1) void Promise.resolve().then(() => this.#flush());
+    this.#onUse();
     return id;
   }
 
@@ -162,6 +201,7 @@ export class Socket {
   forget(id: number): void {
     this.#listeners.delete(id);
     this.#watches.delete(id);
+    this.#onUse();
   }
 
   /** Pings a node that has been slow to respond. Its answer tells a slow request from a dead connection. */
@@ -173,12 +213,40 @@ export class Socket {
   doubt(): void {
     this.#isDoubted = true;
     this.#ping();
-    for (const listener of [...this.#watches.values()]) listener(null);
+    this.#endWatches();
+  }
+
+  /** Ends its watches, and closes it after the last response to a request. */
+  retire({ isStranded = false } = {}): void {
+    if (this.isEnded) return;
+    this.#state = "retired";
+    this.#onChange();
+    this.#endWatches();
+    if (isStranded) this.#listeners.forEach((listener) => listener.onStranded?.());
   }
 
   close(): void {
     this.#end();
     this.#socket.close(1000);
+  }
+
+  #endWatches(): void {
+    for (const [id, listener] of [...this.#watches]) {
+      this.forget(id);
+      listener(null);
+    }
+    this.#onUse();
+  }
+
+  /** Makes it keep the process alive just while it is busy. */
+  #onUse(): void {
+    if (this.#state === "retired" && !this.isBusy) return this.close();
+    if (this.#state !== "open") return;
+    if (this.#isReferenced !== this.isBusy) {
+      this.#isReferenced = this.isBusy;
+      this.#socket.setReferenced?.(this.#isReferenced);
+      this.#onChange();
+    } else if (!this.#isReferenced) this.#onChange();
   }
 
   #ping(): void {
@@ -189,10 +257,12 @@ export class Socket {
 
   #onHeard(): void {
     this.#owedMs = this.#listeners.size > 0 ? this.#heardMs : null;
-    if (this.#askedMs === null || !this.#hasOpened || this.#isEnded) return;
-    this.#askedMs = null;
-    this.#isDoubted = false;
-    this.#onChange();
+    if (this.#askedMs !== null && this.#state === "open") {
+      this.#askedMs = null;
+      this.#isDoubted = false;
+      this.#onChange();
+    }
+    this.#onUse();
   }
 
   #onMessage(message: SocketMessage): void {
@@ -203,7 +273,11 @@ export class Socket {
       this.#listeners.delete(id);
       listener?.(message);
     } else if (type === "hello" || type === "leader") {
-      this.#hasOpened ||= type === "hello";
+      if (type === "hello" && this.#state === "opening") {
+        this.#state = "open";
+        this.#openedMs = this.#ledMs = this.#heardMs;
+      }
+      if (this.#from.leaderId !== null) this.#ledMs = this.#heardMs;
       this.#from = {
         nodeId: textIn(message, "nodeId") ?? this.#from.nodeId,
         clusterId: textIn(message, "clusterId") ?? this.#from.clusterId ?? null,
@@ -215,7 +289,7 @@ export class Socket {
   }
 
   #flush(): void {
-    if (this.#isEnded) return;
+    if (this.#state === "closed") return;
     const outgoing = this.#outgoing;
     this.#outgoing = [];
     for (const messages of framesOf(outgoing)) {
@@ -225,8 +299,8 @@ export class Socket {
   }
 
   #end(): void {
-    if (this.#isEnded) return;
-    this.#isEnded = true;
+    if (this.#state === "closed") return;
+    this.#state = "closed";
     const listeners = [...this.#listeners.values(), ...this.#watches.values()];
     this.#listeners.clear();
     this.#watches.clear();

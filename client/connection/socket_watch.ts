@@ -2,6 +2,7 @@
 
 import { isFailure, isWatchMessage } from "../wire/response_checks.ts";
 import { unrecognized } from "./attempt.ts";
+import { SILENT_MS_MAX } from "./limits.ts";
 import { LimitError } from "../time/request_scope.ts";
 import type { Socket, SocketMessage } from "./socket.ts";
 import type { WatchMessage } from "../wire/watch_message.ts";
@@ -19,6 +20,7 @@ export class SocketWatch {
   #wake: () => void = () => {};
   readonly #watch: number | null;
   #isFull = false;
+  #isCanceled = false;
 
   constructor(socket: Socket, fields: WatchFields, signal: AbortSignal) {
     this.#socket = socket;
@@ -29,11 +31,12 @@ export class SocketWatch {
     if (this.#watch === null) this.#push(null);
     else socket.follow(this.#watch, (message) => this.#push(message));
     if (signal.aborted) this.#push(null);
-    const { heardMs } = socket;
     signal.addEventListener("abort", () => {
       this.#push(null);
-      // Further watches would only pile up in a connection on which nothing has arrived.
-      if (signal.reason instanceof LimitError && socket.heardMs === heardMs) socket.close();
+      // The next watch would only wait as long in a connection on which nothing arrives.
+      if (signal.reason instanceof LimitError && socket.quietMs >= SILENT_MS_MAX) socket.retire();
+      // A consumer that has stopped reading would leave the socket busy.
+      this.#cancel();
     }, { once: true });
   }
 
@@ -78,7 +81,8 @@ export class SocketWatch {
   }
 
   #cancel(): void {
-    if (this.#watch === null) return;
+    if (this.#watch === null || this.#isCanceled) return;
+    this.#isCanceled = true;
     this.#socket.forget(this.#watch);
     this.#socket.request({ op: "cancel", watch: this.#watch });
   }

@@ -2,11 +2,12 @@
 
 import type { TlsOptions } from "./tls_options.ts";
 import type { AccessToken } from "./access_token.ts";
-import type { OpenSocket, SocketLike } from "./socket.ts";
+import type { ClientSocket, OpenSocket } from "./socket.ts";
 import type { Fetch, Fetches } from "./http.ts";
 import { type Lookups, systemLookups, UNKNOWN_LOOKUPS } from "./lookups.ts";
 import { nodeTransport } from "./node_transport.ts";
 import { ProxyBypass } from "./proxy_bypass.ts";
+import { runtimeSockets } from "./runtime_sockets.ts";
 import { sendingOnce } from "./sending_once.ts";
 
 /** The options of `connect` that decide the way to the nodes. */
@@ -77,7 +78,7 @@ export function transportOf(options: TransportOptions): Transport {
 }
 
 /** Returns a socket that sends the present token when it opens, and before a frame if that has changed. */
-function authenticated(socket: SocketLike, token: AccessToken): SocketLike {
+function authenticated(socket: ClientSocket, token: AccessToken): ClientSocket {
   let sent: string | undefined;
   const authenticate = () => {
     if (sent === token.current) return;
@@ -93,6 +94,7 @@ function authenticated(socket: SocketLike, token: AccessToken): SocketLike {
     },
     close: (code) => socket.close(code),
     addEventListener: socket.addEventListener.bind(socket),
+    ...socket.setReferenced && { setReferenced: socket.setReferenced.bind(socket) },
   };
 }
 
@@ -120,11 +122,6 @@ function defaultTransport(endpoints: readonly string[]): RuntimeTransport {
   const { Deno: deno } = globalThis as Runtime;
   let client: { close(): void } | undefined;
   const bypass = new ProxyBypass();
-  const openSocket: OpenSocket = (url, protocol) => {
-    const direct = bypass.clientFor(url);
-    if (direct === null) return new WebSocket(url, protocol);
-    return new WebSocket(url, { protocols: [protocol], client: direct } as never);
-  };
   const clientFor = (url: string) =>
     // Some hosts of Deno lack `createHttpClient`.
     url.startsWith("https:") && deno?.createHttpClient !== undefined
@@ -137,9 +134,7 @@ function defaultTransport(endpoints: readonly string[]): RuntimeTransport {
       const client = clientFor(url);
       return globalThis.fetch(url, client === null ? init : { ...init, client } as RequestInit);
     },
-    // Node 20 has no WebSocket. In workerd, one belongs to the request that has opened it.
-    webSocket: typeof WebSocket !== "undefined" &&
-      globalThis.navigator?.userAgent !== "Cloudflare-Workers" && openSocket,
+    webSocket: runtimeSockets(undefined),
     lookups: systemLookups,
     close: () => {
       client?.close();
@@ -173,9 +168,12 @@ function tlsTransport(tls: TlsOptions): RuntimeTransport {
   if ((tls.cert === undefined) !== (tls.key === undefined)) {
     throw new TypeError("Cannot use tls: A client certificate needs both cert and key");
   }
-  const { Deno: deno, process: node } = globalThis as Runtime;
+  const { Deno: deno } = globalThis as Runtime;
   if (deno === undefined) {
-    if (node?.getBuiltinModule !== undefined) return nodeTransport(node.getBuiltinModule, tls);
+    const { process: node } = globalThis as Runtime;
+    if (node?.getBuiltinModule !== undefined) {
+      return { ...nodeTransport(node.getBuiltinModule, tls), webSocket: runtimeSockets(tls) };
+    }
     throw new TypeError(
       "Cannot use tls: It needs Deno or Node 20.16; a browser has its own settings",
     );
@@ -183,7 +181,7 @@ function tlsTransport(tls: TlsOptions): RuntimeTransport {
   const client = denoClientOf(deno, { ...tls, ...HTTP1_ONLY });
   return {
     fetch: (url, init) => globalThis.fetch(url, { ...init, client } as RequestInit),
-    webSocket: (url, protocol) => new WebSocket(url, { protocols: [protocol], client } as never),
+    webSocket: runtimeSockets(tls, () => ({ client })),
     lookups: systemLookups,
     close: () => client.close(),
   };

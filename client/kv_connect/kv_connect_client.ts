@@ -74,6 +74,7 @@ export class KvConnectClient implements AsyncDisposable {
       timers,
       random,
       store: () => endpoints.stores.current,
+      mayBeProxy: () => false,
       onAnnounced() {},
     });
     const { send } = connections;

@@ -8,6 +8,9 @@ import { VirtualTime } from "./virtual_time.ts";
 /** The kinds of connection. */
 export const TRANSPORTS = ["HTTP", "WebSocket"] as const;
 
+/** A proxy that passes each socket, and each request over HTTP, to the next node in turn. */
+export const BALANCER = "http://balancer.test";
+
 /** The way to one node. */
 export interface Route {
   /** The time of a dial; infinite if nobody answers. */
@@ -27,6 +30,8 @@ interface Connection {
   isBusy: boolean;
   /** Whether its packets vanish. */
   isForgotten: boolean;
+  /** Sends a message to the client, if it is a socket. */
+  say?: (message: Message) => void;
 }
 
 type Message = Readonly<Record<string, unknown>>;
@@ -43,7 +48,12 @@ export class FakeNetwork {
   openMax = 0;
   /** The number of dials that were for sockets. */
   sockets = 0;
+  /** Whether sockets can be unreferenced, as the client's own can. */
+  keepsSockets = false;
+  /** The open sockets that would keep a process alive. */
+  readonly referenced = new Set<Connection>();
   readonly #open = new Set<AbortSignal>();
+  #balanced = 0;
 
   constructor(size = 3) {
     this.cluster = new FakeCluster(size);
@@ -78,6 +88,13 @@ export class FakeNetwork {
     route.dialMs = Infinity;
   }
 
+  /** Cuts a node off from its peers, or ends that. It tells its sockets. */
+  cutOff(route: Route, isCutOff = true): void {
+    route.lacksLeader = isCutOff;
+    const leaderId = isCutOff ? null : this.cluster.leader;
+    for (const { say } of route.connections) say?.({ type: "leader", leaderId });
+  }
+
   /** Returns a client that begins at the first node. */
   connect(transport: typeof TRANSPORTS[number], options: Partial<ConnectOptions> = {}) {
     return connect({
@@ -93,7 +110,8 @@ export class FakeNetwork {
   }
 
   /** Keeps connections as a runtime does: each carries one request at a time, and an abort closes it. */
-  readonly fetch = async (url: string, init: RequestInit): Promise<Response> => {
+  readonly fetch = async (address: string, init: RequestInit): Promise<Response> => {
+    const url = this.#behindBalancer(address);
     const [, route] = this.#find(url);
     const signal = init.signal!;
     if (url.includes("/v1/kv")) this.#open.add(signal);
@@ -125,7 +143,7 @@ export class FakeNetwork {
     if (connection.isForgotten) await this.#sleep(Infinity, init.signal);
     const { pathname, searchParams } = new URL(url);
     const isSlow = pathname !== "/health";
-    const isRefused = isSlow && route.lacksLeader;
+    const isRefused = isSlow && route.lacksLeader && searchParams.get("consistency") !== "stale";
     const response = isRefused ? failure("no_leader") : await this.cluster.fetch(url, init);
     response.headers.set("RaftKV-Node", node.id);
     response.headers.set("RaftKV-Cluster", this.cluster.clusterId!);
@@ -138,23 +156,35 @@ export class FakeNetwork {
 
   /** Opens a socket, which speaks for the same routes as `fetch`. */
   openSocket(url: string): SocketLike {
-    const [node, route] = this.#find(url.replace("ws", "http"));
+    const [node, route] = this.#find(this.#behindBalancer(url.replace("ws", "http")));
     const connection = this.#dial(route);
     this.sockets++;
     const events = new EventTarget();
     const closed = new AbortController();
     const { signal } = closed;
-    const say = (message: Message) => {
+    const say = connection.say = (message: Message) => {
       if (connection.isForgotten || signal.aborted) return;
       events.dispatchEvent(new MessageEvent("message", { data: JSON.stringify(message) }));
     };
     const close = () => {
       closed.abort();
+      this.referenced.delete(connection);
       route.connections.delete(connection);
       queueMicrotask(() => events.dispatchEvent(new Event("close")));
     };
+    const watches = new Set<unknown>();
+    const sendBookmarks = async (watch: unknown) => {
+      for (watches.add(watch); watches.has(watch);) {
+        await this.#sleep(5_000, signal);
+        say({ watch, type: "bookmark", revision: 1 });
+      }
+    };
     const answer = async ({ id, op, ...fields }: Message) => {
-      if (op === "watch") this.watched.push(node.id);
+      if (op === "watch") {
+        this.watched.push(node.id);
+        sendBookmarks(id).catch(() => {});
+      }
+      if (op === "cancel") watches.delete(fields.watch);
       if (op === "watch" || op === "ping" || op === "cancel") {
         await this.#sleep(1, signal);
         return say({ id, result: { revision: 1 } });
@@ -174,12 +204,21 @@ export class FakeNetwork {
         leaderId: route.lacksLeader ? null : leader,
       });
     }, () => {});
+    const setReferenced = (isReferenced: boolean) =>
+      this.referenced[isReferenced ? "add" : "delete"](connection);
+    setReferenced(true);
     return {
+      ...this.keepsSockets && { setReferenced },
       send: (text) => [JSON.parse(text)].flat().forEach((each) => answer(each).catch(() => {})),
       close,
       addEventListener: (type: string, listener: (event: never) => void) =>
         events.addEventListener(type, listener as EventListener),
     };
+  }
+
+  #behindBalancer(url: string): string {
+    const { urls } = this.cluster;
+    return url.replace(BALANCER, () => urls[this.#balanced++ % urls.length]!);
   }
 
   #dial({ dials, connections }: Route): Connection {

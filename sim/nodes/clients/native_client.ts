@@ -30,17 +30,20 @@ export function connectOptionsOf(
   transport: "HTTP" | "WebSocket" = "HTTP",
 ): ConnectOptions & { readonly timers: Timers; readonly timeoutMs: number } {
   const { network, process, dice, endpoints, timeoutMs } = program;
+  // In Deno and Node, the client has a `fetch` that never resends, and sockets that stay open while
+  // it is idle. With those of a program it has neither. The simulator covers both cases.
+  const isNative = dice.chance(0.5);
+  const kept = isNative ? { setReferenced() {} } : {};
   return {
     endpoints,
     timeoutMs,
     token: program.token,
     discover: endpoints.length > 1,
     fetch: new HttpClient(network, process, "resending").fetch,
-    // In Deno and Node, the client also has a `fetch` that never resends. In browsers it does not.
-    // The simulator covers both cases.
-    ...dice.chance(0.5) ? { fetchOnce: new HttpClient(network, process, "pooled").fetch } : {},
+    ...isNative ? { fetchOnce: new HttpClient(network, process, "pooled").fetch } : {},
     webSocket: transport === "WebSocket" &&
-      ((url, protocol) => new VirtualWebSocket(network, process, { url, protocol })),
+      ((url, protocol) =>
+        Object.assign(new VirtualWebSocket(network, process, { url, protocol }), kept)),
     random: dice.random,
     timers: timersOf(process),
   };

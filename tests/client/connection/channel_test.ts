@@ -16,7 +16,7 @@ async function firstSuccessMs({ time }: FakeNetwork, kv: Client): Promise<number
 
 /** Starts a watch, and reads it until the client is closed. */
 function keepWatching(kv: Client): void {
-  void Array.fromAsync(kv.watch({ key: "a", revision: 1 }));
+  Array.fromAsync(kv.watch({ key: "a", revision: 1 })).catch(() => {});
 }
 
 for (const transport of TRANSPORTS) {
@@ -34,7 +34,8 @@ for (const transport of TRANSPORTS) {
     network.set({ dialMs: 8_000 });
     await using kv = network.connect(transport);
     await network.time.run(kv.put("a", 1));
-    assertLess(network.time.nowMs(), 8_600);
+    // Over HTTP, a ping may take the one open connection. The write then goes to the next node.
+    assertLess(network.time.nowMs(), transport === "HTTP" ? 9_100 : 8_600);
   });
 
   Deno.test(`${transport}: a silent node is dialed at a constant rate, and is used once it is back`, async () => {
@@ -46,8 +47,9 @@ for (const transport of TRANSPORTS) {
     const waiting = Array.from({ length: 20 }, () => kv.get("a", { timeoutMs: Infinity }));
     const first = network.dials;
     await time.pass(9_000);
-    // Only the first attempts over HTTP cannot know that the node is silent.
-    assertLess(network.dials - first, transport === "HTTP" ? 23 : 4);
+    // Only the first attempts over HTTP cannot know that the node is silent. The endpoint may be a proxy,
+    // so a few further sockets look for another node.
+    assertLess(network.dials - first, transport === "HTTP" ? 23 : 7);
     await time.pass(51_000);
     const { dials } = network;
     await time.pass(120_000);
@@ -110,7 +112,8 @@ Deno.test("a watch leaves a silent leader as soon as a write has", async () => {
 });
 
 Deno.test("the watches of a socket that is lost move to one new socket", async () => {
-  for (const timeoutMs of [500, 10_000]) {
+  // After the short timeout, one request over HTTP shows that the node is up.
+  for (const [timeoutMs, dials] of [[500, 3], [10_000, 2]] as const) {
     const network = new FakeNetwork(1);
     const { time } = network;
     await using kv = network.connect("WebSocket");
@@ -119,8 +122,7 @@ Deno.test("the watches of a socket that is lost move to one new socket", async (
     network.forget(network.routes[0]!);
     await time.run(kv.put("a", 2, { timeoutMs }).catch(() => {}));
     await time.pass(100);
-    // One request over HTTP has shown that the node is up.
-    assertEquals([network.watched.length, network.dials], [20, 3], `${timeoutMs} ms`);
+    assertEquals([network.watched.length, network.dials], [20, dials], `${timeoutMs} ms`);
   }
 });
 

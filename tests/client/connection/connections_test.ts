@@ -1,35 +1,113 @@
-// The choice between the runtime's own sockets and HTTP, in virtual time.
+// The sockets that a client keeps, in virtual time.
 
-import { assertEquals } from "@std/assert";
-import { Connections } from "../../../client/connection/connections.ts";
-import { transportOf } from "../../../client/connection/transport.ts";
+import { assertEquals, assertLess, assertRejects } from "@std/assert";
+import { KvError } from "@raftkv/client";
+import { failure } from "../fake_cluster.ts";
 import { FakeNetwork } from "../fake_network.ts";
+import { heavy } from "../../support/heavy.ts";
 
-Deno.test("a few requests after a pause use HTTP, and only frequent ones open a socket again", async () => {
-  const network = new FakeNetwork(1);
-  const { time: timers, fetch, cluster: { urls: endpoints } } = network;
-  const transport = transportOf({
-    endpoints,
-    fetch,
-    fetchOnce: fetch,
-    webSocket: (url) => network.openSocket(url),
-  });
-  const context = { timers, random: () => 0, store: () => ({}), onAnnounced() {} };
-  const connections = new Connections({ ...transport, isChosen: false }, context);
-  const read = {
-    operation: { op: "get", fields: { key: "a" } },
-    request: "read",
-    signal: new AbortController().signal,
-    remainingMs: () => 10_000,
-  } as const;
-  const sockets = [];
-  for (const count of [1, 4, 4, 5]) {
-    for (let sent = 0; sent < count; sent++) {
-      await timers.run(connections.send(endpoints[0]!, read));
-    }
-    await timers.pass(1_000);
-    sockets.push(network.sockets);
-    assertEquals(timers.pending, 0);
+function keepingNetwork(): FakeNetwork {
+  return Object.assign(new FakeNetwork(1), { keepsSockets: true });
+}
+
+Deno.test("requests after a pause share the socket, which holds nothing alive between them", async () => {
+  const network = keepingNetwork();
+  const { time, referenced } = network;
+  await using kv = network.connect("WebSocket");
+  for (const pauseMs of [0, 1_000, 30_000]) {
+    await time.pass(pauseMs);
+    const writing = kv.put("a", 1);
+    await time.settle();
+    assertEquals(referenced.size, 1);
+    await time.run(writing);
+    assertEquals([referenced.size, time.pending, network.dials], [0, 0, 1]);
   }
-  assertEquals([sockets, network.dials], [[1, 1, 1, 2], 3]);
+});
+
+Deno.test("a watch that nobody reads holds the process alive until its signal ends it", async () => {
+  const network = keepingNetwork();
+  const { time, referenced } = network;
+  await using kv = network.connect("WebSocket");
+  const stop = new AbortController();
+  await time.run(kv.watch({ revision: 1, bookmarks: true, signal: stop.signal }).next());
+  await time.pass(60_000);
+  assertEquals(referenced.size, 1);
+  stop.abort();
+  await time.pass(5_000);
+  assertEquals([referenced.size, time.pending], [0, 0]);
+});
+
+Deno.test("a socket that cannot be unreferenced closes when the client is idle", async () => {
+  const network = new FakeNetwork(1);
+  await using kv = network.connect("WebSocket");
+  await network.time.run(kv.put("a", 1));
+  await network.time.pass(1_000);
+  assertEquals([network.referenced.size, network.time.pending], [0, 0]);
+});
+
+Deno.test("a dead socket is left although every request is aborted early", async () => {
+  const network = keepingNetwork();
+  const { time } = network;
+  await using kv = network.connect("WebSocket");
+  await time.run(kv.put("a", 1));
+  network.forget(network.routes[0]!);
+  let value;
+  while (value === undefined && time.nowMs() < 5_000) {
+    const giveUp = new AbortController();
+    time.after(100, () => giveUp.abort());
+    value = (await time.run(kv.get("a", giveUp).catch(() => null)))?.value;
+  }
+  assertEquals(value, 1);
+});
+
+Deno.test("an idle socket that has died unnoticed takes no administrative request, and none after a long pause", async () => {
+  for (const [pauseMs, isAdmin] of [[1_000, true], [60_000, false]] as const) {
+    const network = keepingNetwork();
+    const { time, cluster } = network;
+    await using kv = network.connect("WebSocket");
+    await time.run(kv.put("a", 1));
+    await time.pass(pauseMs);
+    network.forget(network.routes[0]!);
+    cluster.fault = ({ path }) => path === "/health" ? null : failure("invalid_argument");
+    const call = () => isAdmin ? kv.moveLeader() : kv.put("a", 2);
+    const { code, outcome } = await time.run(assertRejects(call, KvError));
+    assertEquals([code, outcome], ["invalid_argument", "not_applied"]);
+    assertLess(time.nowMs(), pauseMs + 100);
+  }
+});
+
+Deno.test("writes keep the order in which they began, from the start and after a pause", async () => {
+  const network = keepingNetwork();
+  const { time, cluster } = network;
+  await using kv = network.connect("WebSocket");
+  const values = Array.from({ length: 100 }, (_, value) => value);
+  for (const count of [100, 2, 100]) {
+    await time.run(Promise.all(values.slice(0, count).map((value) => kv.put("a", value))));
+    assertEquals(cluster.applied.splice(0).map(({ value }) => value), values.slice(0, count));
+    await time.pass(1_000);
+  }
+  assertEquals(network.dials, 1);
+});
+
+Deno.test("closing a client ends a watch over HTTP that nobody reads", async () => {
+  const network = new FakeNetwork(1);
+  const signals: AbortSignal[] = [];
+  const fetch = (_url: string, { signal }: RequestInit) => {
+    signals.push(signal!);
+    const bookmark = new TextEncoder().encode('{"type":"bookmark","revision":1}\n');
+    const body = new ReadableStream({ start: (stream) => stream.enqueue(bookmark) });
+    return Promise.resolve(new Response(body));
+  };
+  const kv = network.connect("HTTP", { fetch });
+  await network.time.run(kv.watch({ bookmarks: true }).next());
+  await kv.close();
+  assertEquals(signals.map(({ aborted }) => aborted), [true]);
+});
+
+heavy.test("watches beyond the limit of a socket take another", async () => {
+  const network = keepingNetwork();
+  await using kv = network.connect("WebSocket");
+  const watches = Array.from({ length: 2_001 }, () => kv.watch({ revision: 1, bookmarks: true }));
+  await network.time.run(Promise.all(watches.map((events) => events.next())));
+  assertEquals([network.watched.length, network.sockets], [2_001, 3]);
 });

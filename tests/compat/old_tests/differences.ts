@@ -53,6 +53,7 @@ export const DIFFERENCES: readonly Difference[] = [
     reason: "The size of the client's code, which grows with its features.",
     tests: {
       "b1d75142:tests/client/package_test.ts": ["the client is under 108 KB when minified"],
+      "7b6b5809:tests/client/package_test.ts": ["the client is under 133 KB when minified"],
     },
   },
 ];

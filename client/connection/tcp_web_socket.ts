@@ -1,0 +1,125 @@
+// A WebSocket on a TCP connection (RFC 6455). The class of Deno has no TCP_NODELAY, that of Node takes no
+// certificates, and neither lets a process end while it is open.
+
+import { encodeFrame, type Frame, FrameReader, joined, OPCODES } from "./frames.ts";
+import type { ClientSocket } from "./socket.ts";
+import type { Dial, TcpConnection } from "./tcp.ts";
+
+/** The text that a server appends to the key of a handshake, to prove that it speaks WebSocket. */
+const KEY_SUFFIX = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
+/** The longest head of a response. */
+const HEAD_BYTES_MAX = 16_384;
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
+
+type Listener = (event: { readonly data: unknown }) => void;
+
+/** Sends and receives texts. Any failure closes it, and HTTP then finds out the cause. */
+export class TcpWebSocket implements ClientSocket {
+  readonly #listeners: { readonly type: string; readonly listener: Listener }[] = [];
+  readonly #closing = new AbortController();
+  /** Undefined until the server has accepted the handshake. */
+  #connection: TcpConnection | undefined;
+  /** The frames of a message that is not whole yet. */
+  #fragments: Uint8Array[] = [];
+
+  constructor(url: URL, { protocol, dial }: { readonly protocol: string; readonly dial: Dial }) {
+    void this.#run(url, { protocol, dial }).catch(() => {}).then(() => this.close());
+  }
+
+  addEventListener(type: string, listener: Listener): void {
+    this.#listeners.push({ type, listener });
+  }
+
+  send(text: string): void {
+    this.#connection?.write(encodeFrame(OPCODES.text, encoder.encode(text)));
+  }
+
+  setReferenced(isReferenced: boolean): void {
+    if (isReferenced) this.#connection?.ref();
+    else this.#connection?.unref();
+  }
+
+  /** Closes it at once: a frozen node would never confirm the end. */
+  close(): void {
+    if (this.#closing.signal.aborted) return;
+    this.#connection?.write(encodeFrame(OPCODES.close, Uint8Array.of(1000 >> 8, 1000 & 0xff)));
+    this.#connection = undefined;
+    this.#closing.abort();
+    this.#emit("close");
+  }
+
+  async #run(url: URL, { protocol, dial }: { protocol: string; dial: Dial }): Promise<void> {
+    const { signal } = this.#closing;
+    const connection = await dial(url, signal);
+    const chunks = connection.chunks[Symbol.asyncIterator]();
+    const next = async () => {
+      const { done, value } = await chunks.next();
+      if (done === true || signal.aborted) throw new Error("Cannot read: The connection has ended");
+      return value;
+    };
+    const key = base64Of(crypto.getRandomValues(new Uint8Array(16)));
+    connection.write(encoder.encode(handshakeOf(url, { key, protocol })));
+    const [{ head, rest }, digest] = await Promise.all([
+      readHead(next),
+      crypto.subtle.digest("SHA-1", encoder.encode(key + KEY_SUFFIX)),
+    ]);
+    const proof = /^sec-websocket-accept:(.*)$/im.exec(head)?.[1]?.trim();
+    const isAccepted = head.startsWith("HTTP/1.1 101") &&
+      proof === base64Of(new Uint8Array(digest));
+    if (!isAccepted || signal.aborted) return;
+    this.#connection = connection;
+    this.#emit("open");
+    const reader = new FrameReader();
+    for (let chunk = rest;; chunk = await next()) {
+      for (const frame of reader.read(chunk)) if (!signal.aborted) this.#onFrame(frame);
+      // An event without data tells that a large message is arriving, and the node is not silent.
+      if (reader.isInFrame || this.#fragments.length > 0) this.#emit("message");
+    }
+  }
+
+  #onFrame({ isFinal, opcode, payload }: Frame): void {
+    const expected = this.#fragments.length === 0 ? OPCODES.text : OPCODES.continuation;
+    if (opcode === OPCODES.ping) this.#connection?.write(encodeFrame(OPCODES.pong, payload));
+    else if (opcode === expected) {
+      this.#fragments.push(payload);
+      if (isFinal) this.#emit("message", decoder.decode(joined(this.#fragments.splice(0))));
+    } else if (opcode !== OPCODES.pong) this.close();
+  }
+
+  #emit(type: string, data?: string): void {
+    for (const each of this.#listeners) if (each.type === type) each.listener({ data });
+  }
+}
+
+function handshakeOf(url: URL, { key, protocol }: { key: string; protocol: string }): string {
+  return [
+    `GET ${url.pathname} HTTP/1.1`,
+    `Host: ${url.host}`,
+    "Connection: Upgrade",
+    "Upgrade: websocket",
+    "Sec-WebSocket-Version: 13",
+    `Sec-WebSocket-Key: ${key}`,
+    `Sec-WebSocket-Protocol: ${protocol}`,
+    "\r\n",
+  ].join("\r\n");
+}
+
+/** Returns the head of a response, and the bytes that have arrived after it. */
+async function readHead(
+  next: () => Promise<Uint8Array>,
+): Promise<{ readonly head: string; readonly rest: Uint8Array }> {
+  for (let head = ""; head.length <= HEAD_BYTES_MAX;) {
+    const chunk = await next();
+    for (const [at, byte] of chunk.entries()) {
+      head += String.fromCharCode(byte);
+      if (byte === 10 && head.endsWith("\r\n\r\n")) return { head, rest: chunk.subarray(at + 1) };
+    }
+  }
+  throw new Error("Cannot open a WebSocket: The head of the response is too long");
+}
+
+function base64Of(bytes: Uint8Array): string {
+  return btoa(String.fromCharCode(...bytes));
+}

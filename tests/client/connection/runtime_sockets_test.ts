@@ -1,0 +1,232 @@
+// The client's own sockets in real runtimes: their certificates, proxies, permissions and descriptors.
+
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { assert, assertEquals, assertLess, assertMatch } from "@std/assert";
+import type { ConnectOptions } from "@raftkv/client";
+import { IDLE_MS } from "../../../client/connection/limits.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
+import { Program } from "../../support/harness/program.ts";
+import { heavy } from "../../support/heavy.ts";
+import { LINUX, needs, slow } from "../../support/needs.ts";
+import { bundle } from "../contract/bundle.ts";
+
+/** Passes connections to a port, also as a proxy that is asked by `CONNECT`. It counts them. */
+async function relayTo(port: number | null, host = "127.0.0.1") {
+  const sockets: Socket[] = [];
+  const relay = { connections: 0, tunnels: 0, port: 0 };
+  const server = createServer((near) => {
+    relay.connections++;
+    sockets.push(near.on("error", () => {}));
+    if (port === null) return;
+    near.once("data", (first) => {
+      const far = connect(port, "127.0.0.1").on("error", () => near.destroy());
+      sockets.push(far);
+      if (`${first}`.startsWith("CONNECT ")) {
+        relay.tunnels++;
+        near.write("HTTP/1.1 200 OK\r\n\r\n");
+      } else far.write(first);
+      near.pipe(far).pipe(near);
+    });
+  });
+  await once(server.listen(0, host), "listening");
+  relay.port = (server.address() as AddressInfo).port;
+  return Object.assign(relay, {
+    [Symbol.asyncDispose]() {
+      for (const socket of sockets) socket.destroy();
+      return new Promise<void>((resolve) => server.close(() => resolve()));
+    },
+  });
+}
+
+/** An environment without proxies. Deno's check for updates would use one that a test sets. */
+const NO_PROXIES = Object.fromEntries([
+  ...["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY"]
+    .flatMap((name) => [[name, ""], [name.toLowerCase(), ""]]),
+  ["DENO_NO_UPDATE_CHECK", "1"],
+]);
+
+const timeoutMs = 60_000;
+
+type Command = readonly [string, ...string[]];
+
+const deno = (...flags: string[]): Command => [
+  Deno.execPath(),
+  ...["run", "--quiet", "--no-config", "--no-prompt", "--allow-net", ...flags],
+];
+
+/** Starts a node with TLS behind a relay, and returns a way to run the program against it. */
+async function openSite(flags: (site: InProcessCluster) => Record<string, string> = () => ({})) {
+  const stack = new AsyncDisposableStack();
+  const site = stack.use(new InProcessCluster());
+  const node = await site.start({ ...site.tls, data: ":memory:", ...flags(site) });
+  const port = Number(new URL(node.url).port);
+  const [direct, proxy] = [stack.use(await relayTo(port)), stack.use(await relayTo(port))];
+  const script = await bundle(new URL("./sockets_program.ts", import.meta.url));
+  const endpoints = [`https://localhost:${direct.port}`];
+  const run = async ([runtime, ...args]: Command, options: Partial<ConnectOptions>, env = {}) => {
+    const call = `await globalThis.run(${JSON.stringify({ endpoints, ...options })});`;
+    const path = site.files.write("program.mjs", `${script}\n${call}`);
+    direct.connections = proxy.tunnels = 0;
+    await using program = new Program(runtime, [...args, path], { env: { ...NO_PROXIES, ...env } });
+    assertEquals((await program.ended).code, 0, program.stderr);
+    return program.stdout.trim();
+  };
+  return Object.assign(stack, { site, direct, proxy, run, tls: { ca: site.read("ca.crt") } });
+}
+
+const RUNTIMES = [
+  { name: "Deno", tests: heavy, command: deno(), variable: "DENO_CERT" },
+  { name: "Node", tests: needs("node"), command: ["node"], variable: "NODE_EXTRA_CA_CERTS" },
+  {
+    name: "the newest Node",
+    tests: needs("node-newest"),
+    command: ["node-newest"],
+    variable: "NODE_EXTRA_CA_CERTS",
+  },
+] as const;
+
+for (const { name, tests, command, variable } of RUNTIMES) {
+  tests.test(`in ${name}, one socket with TLS carries all, and lets a script end`, async () => {
+    await using stage = await openSite();
+    const { site, direct, run, tls } = stage;
+    assertEquals([await run(command, { tls }), direct.connections], ["done", 1]);
+    const env = { [variable]: site.path("ca.crt") };
+    assertEquals([await run(command, {}, env), direct.connections], ["done", 1]);
+  });
+
+  tests.test(`in ${name}, a socket refuses a certificate of another CA or name`, async () => {
+    await using stage = await openSite();
+    await using other = new InProcessCluster();
+    await using misnamed = await relayTo(stage.direct.port, "127.0.0.2");
+    const endpoints = [`https://127.0.0.2:${misnamed.port}`];
+    const wrong = [{}, { tls: { ca: other.read("ca.crt") } }, { tls: stage.tls, endpoints }];
+    for (const options of wrong) {
+      assertMatch(await stage.run(command, { ...options, timeoutMs: 1_000 }), /^KvError: Gave up/);
+    }
+  });
+
+  tests.test(`in ${name}, a socket shows the client's certificate`, async () => {
+    await using stage = await openSite((site) => site.closed);
+    const { site, direct, run, tls } = stage;
+    const root = site.connect({ url: `https://localhost:${direct.port}` }, {
+      tls,
+      token: site.root,
+    });
+    await root.auth.putRole("writer", { read: [""], write: [""] });
+    await root.auth.bindCertificate("client", { roles: ["writer"] });
+    assertMatch(await run(command, { tls }), /^KvError/);
+    assertEquals(await run(command, { tls: site.certificates("client") }), "done");
+    // Deno first tries a connection that it can call off.
+    assertEquals(direct.connections, name === "Deno" ? 2 : 1);
+  });
+}
+
+slow.test("in Deno, sockets follow the variables of a proxy", async () => {
+  await using stage = await openSite();
+  const { direct, proxy, run, tls } = stage;
+  const env = { HTTPS_PROXY: `http://127.0.0.1:${proxy.port}` };
+  for (const permission of ["--allow-env", "--allow-env=HTTPS_PROXY"]) {
+    assertEquals([await run(deno(permission), { tls, timeoutMs }, env), direct.connections], [
+      "done",
+      0,
+    ]);
+  }
+  const endpoints = [`https://127.0.0.1:${direct.port}`];
+  for (
+    const [entry, options] of [["*", {}], ["a, localhost", {}], ["127.0.0.0/8", {
+      endpoints,
+    }]] as const
+  ) {
+    const printed = await run(deno("--allow-env"), { tls, ...options }, {
+      ...env,
+      NO_PROXY: entry,
+    });
+    assertEquals([printed, direct.connections, proxy.tunnels], ["done", 1, 0], entry);
+  }
+  // Without the permission for the variables, a node that only the proxy reaches still serves.
+  await using closed = await relayTo(null);
+  assertEquals(
+    await run(deno(), { tls, timeoutMs, endpoints: [`https://localhost:${closed.port}`] }, env),
+    "done",
+  );
+});
+
+needs("node-newest").test("in Node, sockets follow the variables of a proxy", async () => {
+  await using stage = await openSite();
+  const { site, direct, proxy, run } = stage;
+  const env = {
+    HTTPS_PROXY: `http://127.0.0.1:${proxy.port}`,
+    https_proxy: `http://127.0.0.1:${proxy.port}`,
+    NODE_USE_ENV_PROXY: "1",
+    NODE_EXTRA_CA_CERTS: site.path("ca.crt"),
+  };
+  assertEquals([await run(["node-newest"], { timeoutMs }, env), direct.connections], ["done", 0]);
+  assert(proxy.tunnels > 0);
+});
+
+heavy.test("in Deno, a request to a host without permission fails at once", async () => {
+  await using stage = await openSite();
+  const command = deno().with(-1, "--allow-net=127.0.0.9") as unknown as Command;
+  assertMatch(await stage.run(command, { tls: stage.tls }), /^NotCapable/);
+});
+
+const SOCKETS = import.meta.resolve("@raftkv/client/sockets/internal");
+
+/** Runs a script in which `open(url)` dials as a client does, and returns its output. */
+async function evaluate(script: string): Promise<string> {
+  const start = `import { runtimeSockets } from "${SOCKETS}";
+    const open = (url) => runtimeSockets(undefined)(url, "raftkv.v1");`;
+  await using program = new Program(Deno.execPath(), ["eval", start + script], { env: NO_PROXIES });
+  assertEquals((await program.ended).code, 0, program.stderr);
+  return program.stdout.trim();
+}
+
+needs(LINUX).test("in Deno, a socket has TCP_NODELAY", async () => {
+  await using site = new InProcessCluster();
+  const { url } = await site.start({ data: ":memory:" });
+  const printed = await evaluate(`
+    const { getsockopt } = Deno.dlopen("libc.so.6", {
+      getsockopt: { parameters: ["i32", "i32", "i32", "buffer", "buffer"], result: "i32" },
+    }).symbols;
+    const socket = open("${url.replace("http", "ws")}/v1/ws");
+    await new Promise((resolve) => socket.addEventListener("open", resolve));
+    const [IPPROTO_TCP, TCP_NODELAY, value] = [6, 1, new Int32Array(1)];
+    for (let descriptor = 0; descriptor < 256; descriptor++) {
+      const status = getsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, value, Uint32Array.of(4));
+      if (status === 0) console.log(value[0]);
+    }
+    socket.close();`);
+  assertEquals(printed, "1");
+});
+
+needs(LINUX).test("in Deno, the dials of a frozen node with TLS do not pile up", async () => {
+  const printed = await evaluate(`
+    const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+    const countOpen = () => [...Deno.readDirSync("/proc/self/fd")].length;
+    const before = countOpen();
+    for (let count = 0; count < 50; count++) {
+      const socket = open("wss://127.0.0.1:" + listener.addr.port);
+      await (await listener.accept()).read(new Uint8Array(1));
+      socket.close();
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+    console.log(countOpen() - before - 50);`);
+  assertLess(Number(printed), 10);
+});
+
+heavy.test("clients that are used once and never closed keep few sockets, and the others theirs", async () => {
+  const idle = import.meta.resolve("../../../client/connection/idle_sockets.ts");
+  const printed = await evaluate(`
+    import { keeper } from "${idle}";
+    const closed = [];
+    const rest = (keep, name) =>
+      keep({ addEventListener() {}, close: () => closed.push(name) }, "ws://n1").setReferenced(false);
+    const lasting = keeper();
+    for (let count = 0; count < 100; count++) rest(keeper(), "once");
+    for (const name of ["first", "second"]) rest(lasting, name);
+    // Timers of the same delay ring in their order.
+    await new Promise((resolve) => setTimeout(resolve, ${IDLE_MS}));
+    console.log(closed.length, closed.at(-1));`);
+  assertEquals(printed, "69 first");
+});

@@ -1,0 +1,129 @@
+// A client behind a proxy whose node cannot serve, in virtual time.
+
+import { assert, assertEquals, assertLess, assertRejects } from "@std/assert";
+import { KvError } from "@raftkv/client";
+import { failure } from "../fake_cluster.ts";
+import { BALANCER, FakeNetwork } from "../fake_network.ts";
+
+/** Returns a client whose socket leads to the first node. The second leads the cluster. */
+async function behindProxy() {
+  const network = Object.assign(new FakeNetwork(), { keepsSockets: true });
+  const { time, cluster, routes } = network;
+  cluster.leader = "n2";
+  const kv = network.connect("WebSocket", { endpoints: [BALANCER] });
+  await time.run(kv.put("a", 0));
+  const dispose = () => time.run(kv.close());
+  return { network, time, cluster, route: routes[0]!, kv, [Symbol.asyncDispose]: dispose };
+}
+
+Deno.test("a waiting write and a watch leave a node that is cut off", async () => {
+  await using site = await behindProxy();
+  const { network, time, route, kv } = site;
+  void Array.fromAsync(kv.watch({ revision: 1 }));
+  await time.pass(10);
+  network.cutOff(route);
+  await time.run(kv.put("a", 1));
+  assertLess(time.nowMs(), 2_000);
+  await time.pass(100);
+  assertEquals([network.watched, route.connections.size], [["n1", "n2"], 0]);
+});
+
+Deno.test("a waiting write and a watch leave a frozen node, although the next dial goes there too", async () => {
+  await using site = await behindProxy();
+  const { network, time, route, kv } = site;
+  void Array.fromAsync(kv.watch({ revision: 1 }));
+  await time.pass(10);
+  for (const each of [route, network.routes[1]!]) network.silence(each);
+  await time.run(kv.put("a", 1));
+  assertLess(time.nowMs(), 4_000);
+  await time.pass(100);
+  assertEquals(network.watched, ["n1", "n3"]);
+});
+
+Deno.test("a client that only watches leaves a node that is cut off, or frozen", async () => {
+  for (const [fault, limitMs] of [["cutOff", 2_000], ["silence", 16_000]] as const) {
+    await using site = await behindProxy();
+    void Array.fromAsync(site.kv.watch({ revision: 1 }));
+    await site.time.pass(10);
+    site.network[fault](site.route);
+    await site.time.pass(limitMs);
+    assertEquals(site.network.watched, ["n1", "n2"], fault);
+  }
+});
+
+Deno.test("a client that only reads stale values leaves a node that is cut off", async () => {
+  await using site = await behindProxy();
+  const { network, time, cluster, route, kv } = site;
+  network.cutOff(route);
+  for (let count = 0; count < 2; count++) {
+    await time.pass(2_000);
+    await time.run(kv.get("a", { consistency: "stale" }));
+  }
+  assertEquals(cluster.arrivals.at(-1)?.node.id, "n2");
+});
+
+Deno.test("an administrative request gets its response from the node that the client has left", async () => {
+  await using site = await behindProxy();
+  const { network, time, cluster, route, kv } = site;
+  route.responseMs = 8_000;
+  cluster.fault = () => failure("invalid_argument");
+  const moving = assertRejects(() => kv.moveLeader("n3"), KvError);
+  await time.pass(10);
+  network.cutOff(route);
+  const { code, outcome } = await time.run(moving);
+  assertEquals([code, outcome, network.sockets], ["invalid_argument", "not_applied", 2]);
+  assertEquals(route.connections.size, 0);
+});
+
+Deno.test("while no node has a leader, outcomes stay exact, stale reads go on, and dials back off", async () => {
+  await using site = await behindProxy();
+  const { network, time, kv } = site;
+  for (const route of network.routes) network.cutOff(route);
+  while (time.nowMs() < 300_000) {
+    const { outcome } = await time.run(assertRejects(() => kv.put("a", 1), KvError));
+    assertEquals(outcome, "not_applied");
+    const startMs = time.nowMs();
+    await time.run(kv.get("a", { consistency: "stale" }));
+    assertLess(time.nowMs() - startMs, 10);
+  }
+  assert(network.sockets > 5 && network.sockets < 20, `${network.sockets} sockets`);
+  network.cutOff(network.routes[2]!, false);
+  await time.run(kv.put("a", 1, { timeoutMs: 100_000 }));
+});
+
+Deno.test("a program's `webSocket` that throws in the search fails no call", async () => {
+  const network = new FakeNetwork();
+  const { time, routes } = network;
+  let dials = 0;
+  const webSocket = (url: string) => {
+    if (++dials === 2) throw new Error("Cannot read the credentials");
+    return network.openSocket(url);
+  };
+  await using kv = network.connect("WebSocket", { endpoints: [BALANCER], webSocket });
+  await time.run(kv.put("a", 0));
+  network.cutOff(routes[0]!);
+  await time.run(kv.put("a", 1));
+  assertEquals(dials, 3);
+});
+
+Deno.test("a short election costs no dial", async () => {
+  await using site = await behindProxy();
+  const { network, time, route, kv } = site;
+  void Array.fromAsync(kv.watch({ revision: 1 }));
+  for (const isCutOff of [true, false, true, false]) {
+    network.cutOff(route, isCutOff);
+    await time.pass(900);
+  }
+  assertEquals(network.sockets, 1);
+});
+
+Deno.test("the URL of a member is not dialed again for a leader", async () => {
+  const network = new FakeNetwork(1);
+  await using kv = network.connect("WebSocket", { discover: true });
+  network.cluster.fault = ({ path }) => path.includes("status") ? null : failure("no_leader");
+  void Array.fromAsync(kv.watch({ revision: 1 }));
+  await network.time.pass(100);
+  network.cutOff(network.routes[0]!);
+  await network.time.pass(20_000);
+  assertEquals(network.sockets, 1);
+});
