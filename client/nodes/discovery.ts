@@ -3,6 +3,7 @@
 import { OPERATIONS } from "@raftkv/core/api";
 import { isOtherStore } from "@raftkv/core/identity/internal";
 import type { AttemptResult, SendRequest } from "../connection/attempt.ts";
+import { DIAL_MS_MAX } from "../connection/limits.ts";
 import { onAbort, RequestScope } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
 import { hasShape } from "../wire/response_checks.ts";
@@ -44,6 +45,12 @@ export class Discovery {
   /** Called when each given endpoint has responded or failed. */
   readonly #waiting: (() => void)[] = [];
   #patientUntilMs: number | null = null;
+  #startedMs: number | null = null;
+  /**
+   * The results of the first pings, until the node of the first request has responded or failed. That node
+   * decides the client's store, and not the quickest.
+   */
+  #held: [endpoint: string, result: AttemptResult][] | null = null;
   #lastMs = -Infinity;
   /** The last time at which a node of the client's store responded. */
   #heardMs = -Infinity;
@@ -57,7 +64,7 @@ export class Discovery {
     this.#context = context;
     this.#questions = new Questions({
       ...context,
-      onHealth: (endpoint, result) => this.note(endpoint, result),
+      onHealth: (...news) => void (this.#held?.push(news) ?? this.note(...news)),
     });
     this.#succession = new Succession({
       ...context,
@@ -70,6 +77,18 @@ export class Discovery {
   /** Aborted when the leases of the client have ended with its store. */
   get storeLost(): AbortSignal {
     return this.#succession.storeLost;
+  }
+
+  /** Pings all other given endpoints at once, when the client sends its first request to one. */
+  onSending(endpoint: string): void {
+    const { timers, endpoints } = this.#context;
+    if (this.#startedMs !== null) return;
+    this.#startedMs = timers.nowMs();
+    if (endpoints.unasked.length < endpoints.urls.length) return;
+    this.#held = [];
+    for (const other of endpoints.unasked) {
+      if (other !== endpoint) void this.#questions.ask(other, "ping");
+    }
   }
 
   /** Records the result of an attempt, and sends the requests that are due. */
@@ -155,6 +174,7 @@ export class Discovery {
   /** Checks the endpoints that are new, or whose backoff is over. */
   checkOthers(): void {
     const { timers, endpoints } = this.#context;
+    this.#noteHeld();
     for (const endpoint of endpoints.toTry(timers.nowMs())) {
       void (endpoints.stores.isOfOtherStore(endpoint) ? this.check(endpoint) : this.ping(endpoint));
     }
@@ -189,6 +209,7 @@ export class Discovery {
    * @returns Whether it has responded, as a member of the client's store.
    */
   async ping(endpoint: string): Promise<boolean> {
+    this.#noteHeld();
     await this.#questions.ask(endpoint, "ping");
     return this.#context.endpoints.responsiveUrls.includes(endpoint);
   }
@@ -201,6 +222,15 @@ export class Discovery {
   /** Resolves when no request is in flight. */
   async settled(): Promise<void> {
     await this.#questions.settled();
+  }
+
+  #noteHeld(): void {
+    const held = this.#held;
+    if (held === null) return;
+    this.#held = null;
+    // The first request may have been aborted long ago.
+    if (this.#context.timers.nowMs() - this.#startedMs! > DIAL_MS_MAX) return;
+    for (const news of held) this.note(...news);
   }
 
   /** Forgets what the client has learned from its former store, and ends its streams there. */

@@ -75,7 +75,7 @@ Deno.test("a watch asks again for a state that could not be had, or was compacte
       throw new Error("Not before the state");
     },
     endpoints: new EndpointPicker(["http://n1.test"], () => 0),
-    check: () => Promise.resolve(),
+    check: () => Promise.resolve(false),
     timers: systemTimers,
     random: () => 0,
     closed: new AbortController().signal,

@@ -3,6 +3,8 @@
 import { livenessSeeds, type Mutant } from "../mutant.ts";
 
 const ATTEMPTS = "client/request/attempts_test.ts";
+const SOCKETS = "client/connection/socket_channel_test.ts";
+const CHOICE = "client/nodes/choice_test.ts";
 const CHANNEL = "client/connection/channel_test.ts";
 
 /** All of them. */
@@ -99,8 +101,8 @@ export const PATIENCE: readonly Mutant[] = [
     row: "own 408",
     bug: "watches wait on a silent socket although its node responds",
     file: "client/connection/channel.ts",
-    anchor: "      sockets?.maybeCloseDead(",
-    replacement: "      (null as typeof sockets)?.maybeCloseDead(",
+    anchor: "sockets.isSilent && !this.#http.isUpSince(sockets.troubledMs)",
+    replacement: "sockets.isSilent",
     killer: {
       harness: "test",
       file: CHANNEL,
@@ -141,6 +143,78 @@ export const PATIENCE: readonly Mutant[] = [
       harness: "test",
       file: "client/nodes/endpoint_picker_test.ts",
       name: "clients that leave a node spread over those that are up",
+    },
+  },
+  {
+    row: "own 459",
+    bug: "a client stays with a node that is cut off behind a proxy",
+    file: "client/connection/socket_channel.ts",
+    anchor: "socket.leaderlessMs < SLOW_MS &&",
+    replacement: "socket.leaderlessMs <= Infinity &&",
+    killer: {
+      harness: "test",
+      file: SOCKETS,
+      name: "a waiting write and a watch leave a node that is cut off",
+    },
+  },
+  {
+    row: "own 460",
+    bug: "a client cuts off the requests at a node that it leaves",
+    file: "client/connection/socket_channel.ts",
+    anchor: "former.retire({ isStranded: findsLeader });",
+    replacement: "former.close();",
+    killer: {
+      harness: "test",
+      file: SOCKETS,
+      name: "an administrative request gets its response",
+    },
+  },
+  {
+    row: "own 461",
+    bug: "a client dials a proxy without a pause while no node has a leader",
+    file: "client/connection/socket_channel.ts",
+    anchor: "restMs(++this.#search.dials + 1, random())",
+    replacement: "++this.#search.dials",
+    killer: {
+      harness: "test",
+      file: SOCKETS,
+      name: "while no node has a leader, outcomes stay exact",
+    },
+  },
+  {
+    row: "own 462",
+    bug: "a watch goes to a node without a leader after a break",
+    file: "client/watch/watcher.ts",
+    anchor: " && !endpoints.lacksLeader(url)",
+    replacement: "",
+    killer: {
+      harness: "test",
+      file: CHOICE,
+      name: "after a break, a watch goes to the one node with a leader",
+    },
+  },
+  {
+    row: "own 463",
+    bug: "stale reads stay at a learned endpoint",
+    file: "client/nodes/endpoint_picker.ts",
+    anchor: "avoid.length === 0) this.#preferGiven();",
+    replacement: "avoid.length < 0) this.#preferGiven();",
+    killer: {
+      harness: "test",
+      file: CHOICE,
+      name: "stale reads are spread over the given endpoints again",
+    },
+  },
+  {
+    row: "own 464",
+    bug: "the quickest ping decides the store of a client",
+    file: "client/nodes/discovery.ts",
+    anchor: "    this.#held = [];\n",
+    replacement: "",
+    killer: {
+      harness: "test",
+      file: CHOICE,
+      name: "the node of the first request decides the store",
     },
   },
 ];

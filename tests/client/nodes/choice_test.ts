@@ -1,0 +1,101 @@
+// The nodes that a client's first request, its stale reads and its watches go to, in virtual time.
+
+import { assertEquals, assertLess, assertRejects } from "@std/assert";
+import { KvError } from "@raftkv/client";
+import { EndpointPicker } from "../../../client/nodes/endpoint_picker.ts";
+import { FakeNetwork, TRANSPORTS } from "../fake_network.ts";
+
+for (const transport of TRANSPORTS) {
+  Deno.test(`${transport}: all endpoints are dialed at the start, and one gets the request`, async () => {
+    const network = new FakeNetwork();
+    const { time, routes, cluster } = network;
+    network.set({ dialMs: 300 });
+    await using kv = network.connect(transport);
+    await time.run(kv.put("a", 1));
+    assertEquals(routes.map(({ dials }) => dials), [[0], [0], [0]]);
+    assertLess(time.nowMs(), 310);
+    const requests = cluster.arrivals.filter(({ path }) => path !== "/health");
+    assertEquals(requests.map(({ node }) => node.id), ["n1", "n1"]);
+  });
+
+  Deno.test(`${transport}: a request passes over nodes that are known to be silent or cut off`, async () => {
+    const network = new FakeNetwork(5);
+    const { time, routes } = network;
+    routes.slice(0, 2).forEach((route) => network.silence(route));
+    routes.slice(2, 4).forEach((route) => network.cutOff(route));
+    await using kv = network.connect(transport);
+    await time.run(kv.put("a", 1));
+    assertLess(time.nowMs(), 3_500);
+  });
+}
+
+Deno.test("the node of the first request decides the store, although a stranger is quicker", async () => {
+  const network = new FakeNetwork(2);
+  const { time, routes } = network;
+  routes[0]!.dialMs = 100;
+  let isStopped = false;
+  const fetch = async (url: string, init: RequestInit) => {
+    if (url.includes("n2.test") && isStopped) throw new TypeError("Refused");
+    const response = await network.fetch(url, init);
+    if (url.includes("n2.test")) response.headers.set("RaftKV-Cluster", "stranger");
+    return response;
+  };
+  await using kv = network.connect("WebSocket", { fetch });
+  const { code, outcome } = await time.run(assertRejects(() => kv.put("a", 1), KvError));
+  assertEquals([code, outcome], ["different_clusters", "not_applied"]);
+  isStopped = true;
+  await time.run(kv.put("a", 1));
+});
+
+for (const fault of ["cutOff", "silence"] as const) {
+  Deno.test(`after a break, a watch goes to the one node with a leader (${fault})`, async () => {
+    const network = new FakeNetwork(5);
+    const { time, routes } = network;
+    await using kv = network.connect("WebSocket");
+    void Array.fromAsync(kv.watch({ revision: 1 }));
+    await time.pass(100);
+    network[fault](routes[0]!);
+    network.silence(routes[1]!);
+    routes.slice(2, 4).forEach((route) => network.cutOff(route));
+    await time.pass(fault === "cutOff" ? 5_100 : 15_100);
+    assertEquals(network.watched, ["n1", "n5"]);
+  });
+}
+
+const NEAR = ["http://a:1", "http://b:1"];
+const FAR = ["http://c:1", "http://d:1", "http://e:1"];
+
+/** Returns a picker that was given the near nodes, and has learned the others. */
+function nearPicker(random: () => number): EndpointPicker {
+  const picker = new EndpointPicker(NEAR, random);
+  picker.learnMembers([...NEAR, ...FAR].map((url) => ({ id: url, url })), FAR[0]!);
+  for (const url of picker.urls) {
+    picker.onResponse(url, { nodeId: url, leaderId: FAR[0]!, clusterId: "c" });
+  }
+  return picker;
+}
+
+Deno.test("after a rolling restart, stale reads are spread over the given endpoints again", () => {
+  const chosen = [0, 0.3, 0.6, 0.9].map((chance) => {
+    const picker = nearPicker(() => chance);
+    for (const url of NEAR) {
+      picker.onNoResponse(url, 0);
+      assertEquals([picker.choose({ preference: "any" })], NEAR.filter((each) => each !== url));
+      picker.onResponse(url, { nodeId: url, leaderId: FAR[0]!, clusterId: "c" });
+    }
+    return picker.choose({ preference: "any" });
+  });
+  assertEquals(chosen, [NEAR[0], NEAR[0], NEAR[1], NEAR[1]]);
+});
+
+Deno.test("a learned endpoint serves while the given ones cannot", () => {
+  const picker = nearPicker(() => 0.5);
+  const choice = (avoid: string[] = []) => picker.choose({ preference: "any", avoid });
+  picker.onUnavailable(NEAR[1]!, { nodeId: null, leaderId: FAR[0]! });
+  assertEquals(FAR.includes(choice([NEAR[1]!])), true);
+  for (const url of NEAR) picker.onNoResponse(url, 0);
+  assertEquals(FAR.includes(choice()), true);
+  picker.onResponse(NEAR[0]!, { nodeId: NEAR[0]!, leaderId: null, clusterId: "c" });
+  assertEquals(choice(), NEAR[0]);
+  assertEquals(FAR.includes(picker.choose({ preference: "any", needsLeader: true })), true);
+});
