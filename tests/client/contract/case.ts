@@ -4,15 +4,22 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { type Kv, KvError } from "@raftkv/client";
 
 /** A store, and a key prefix that no other case uses. */
-export interface Ground {
-  readonly kv: Kv;
+export interface Ground<Store extends Kv = Kv> {
+  readonly kv: Store;
   readonly prefix: string;
 }
 
 /** One guarantee of the interface. */
-export interface Case {
+export interface Case<Given extends Ground = Ground> {
   readonly name: string;
-  run(ground: Ground): Promise<void>;
+  readonly run: (ground: Given) => Promise<void>;
+}
+
+/** Not by `Array.fromAsync`, which Node 20 does not have. */
+export async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
+  const found: T[] = [];
+  for await (const item of items) found.push(item);
+  return found;
 }
 
 /** Checks that `work` fails with this code. */

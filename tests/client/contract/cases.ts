@@ -16,16 +16,9 @@ import {
   whenCount,
   whenEvery,
 } from "@raftkv/client";
-import { type Case, fails } from "./case.ts";
+import { all, type Case, fails } from "./case.ts";
 import { EXACT_CASES } from "./exact_cases.ts";
 import { WATCH_CASES } from "./watch_cases.ts";
-
-/** Not by `Array.fromAsync`, which Node 20 does not have. */
-async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
-  const found: T[] = [];
-  for await (const item of items) found.push(item);
-  return found;
-}
 
 /** Returns the events of a watch up to the expected one. */
 async function eventsUntil(
@@ -116,6 +109,17 @@ export const CASES: readonly Case[] = [
       const between = { start: `${prefix}b`, end: `${prefix}d` };
       assertEquals((await kv.deleteRange(between)).deleted, 2);
       assertEquals(await kv.count({ prefix }), 2);
+    },
+  },
+  {
+    name: "a page names the cursor of the next, and the last names none",
+    async run({ kv, prefix }) {
+      for (const name of ["a", "b", "c"]) await kv.put(`${prefix}${name}`, name);
+      const { items, cursor } = await kv.listPage({ prefix, pageSize: 2 });
+      assertEquals(items.map(({ value }) => value), ["a", "b"]);
+      assert(cursor !== null);
+      const last = await kv.listPage({ prefix, cursor });
+      assertEquals([last.items.map(({ value }) => value), last.cursor], [["c"], null]);
     },
   },
   {
@@ -239,6 +243,31 @@ export const CASES: readonly Case[] = [
     },
   },
   {
+    name: "a lease is listed with its keys, and ends when whoever adopted it disposes of it",
+    async run({ kv, prefix }) {
+      const lease = await kv.lease({ ttl: 60 });
+      await kv.put(`${prefix}leased`, 1, { lease });
+      assert((await all(kv.leases())).includes(lease.id));
+      const time = await kv.leaseTime(lease.id);
+      assertEquals([time?.grantedTtl, time?.keys], [60, [`${prefix}leased`]]);
+      const adopted = await kv.adoptLease(lease.id);
+      assertEquals([adopted.id, adopted.ttl], [lease.id, 60]);
+      await adopted[Symbol.asyncDispose]();
+      assertEquals(await kv.leaseTime(lease.id), null);
+      await fails("lease_not_found", () => kv.adoptLease(lease.id));
+      await lease.revoke();
+    },
+  },
+  {
+    name: "a lock is a key, which is gone once the lock is disposed of",
+    async run({ kv, prefix }) {
+      const lock = await kv.lock(`${prefix}lock`, { ttl: 60 });
+      assertEquals((await kv.get(lock.key))?.createRevision, lock.token);
+      await lock[Symbol.asyncDispose]();
+      assertEquals(await kv.get(lock.key), null);
+    },
+  },
+  {
     name: "a lock is held by one at a time, in turn, with growing tokens",
     async run({ kv, prefix }) {
       const name = `${prefix}lock`;
@@ -317,6 +346,9 @@ export const CASES: readonly Case[] = [
       ];
       assert(state.type === "reset");
       assertEquals(state.entries[0]?.value.name, "Ada L.");
+      const mirror = await people.mirror();
+      assertEquals(mirror.get("ada")?.name, "Ada L.");
+      await mirror.close();
     },
   },
   {

@@ -1,65 +1,94 @@
-import { assert, assertEquals } from "@std/assert";
+// The contract in each runtime, at three nodes with a private CA and tokens.
+
+import { assertEquals } from "@std/assert";
+import { runOrThrow } from "../../../tools/run.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { Cluster } from "../../support/harness/cluster.ts";
-import { runOrThrow } from "../../../tools/run.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
+import { isInstalled } from "../../support/harness/installed.ts";
+import { Ports } from "../../support/harness/ports.ts";
 import type { ServedNode } from "../../support/harness/served_node.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { needs, probe, slow } from "../../support/needs.ts";
 import { bundle } from "./bundle.ts";
 import { CASES } from "./cases.ts";
-import { runEverywhere, type RunOptions } from "./everywhere.ts";
+import { ALL_PASSED, runEverywhere, type RunOptions } from "./everywhere.ts";
 import { ResultsServer } from "./results_server.ts";
-import { needs } from "../../support/needs.ts";
 
 const EVERYWHERE = new URL("./everywhere.ts", import.meta.url);
 
+const NODE_20 = await probe(async () => {
+  const version = isInstalled("node") ? await runOrThrow("node", ["--version"]) : "missing";
+  return version.startsWith("v20.")
+    ? null
+    : `node is ${version.trim()}, so Node 20 is not installed`;
+});
+
 /** Runs all cases with three nodes, whose leader is killed meanwhile and restarted later. */
 async function withDyingLeader(
-  flags: readonly string[],
   run: (options: RunOptions, results: ResultsServer) => Promise<void>,
 ): Promise<void> {
-  let killed: ServedNode | null = null;
-  let cluster: Cluster | null = null;
+  let killed: ServedNode;
   await using results = new ResultsServer(async (count) => {
     if (count === 5) {
-      killed = await cluster!.leader();
+      killed = await cluster.leader();
       await killed.kill();
     }
-    if (count === 12) killed?.start();
+    if (count === 12) killed.start();
+    // A request of an operator is not repeated, so it must not meet a node that is starting.
+    if (count === CASES.length) await cluster.settled();
   });
-  const origin = flags.map((flag) => flag.replace("ORIGIN", results.origin));
-  await using started = await Cluster.start(origin);
-  cluster = started;
-  await run({ endpoints: started.urls, prefix: "case", reportUrl: results.reportUrl }, results);
-  await results.received(CASES.length);
-  assertEquals(results.reports, CASES.map(({ name }) => ({ name, error: null })));
-  assert(killed !== null);
+  await using site = new InProcessCluster();
+  using ports = new Ports();
+  const settings = { ...site.tls, ...site.closed, "secret-file": site.path("secret") };
+  const flags = Object.entries({ ...settings, "cors-origin": results.origin })
+    .flatMap(([name, value]) => [`--${name}`, value]);
+  const credentials = { token: site.root, tls: { ca: site.read("ca.crt") } };
+  await using cluster = await Cluster.startSteady(flags, {
+    hasTls: true,
+    credentials,
+    runtimeFlagsOf: () => [`--allow-read=${site.files.path}`],
+  });
+  const vacantUrl = `https://127.0.0.1:${ports.numbers[0]}`;
+  await run({ client: { endpoints: cluster.urls, ...credentials }, vacantUrl }, results);
+  assertEquals(results.reports, ALL_PASSED);
 }
 
-Deno.test("the contract holds in Deno, at a cluster whose leader dies", () =>
-  withDyingLeader([], (options) => runEverywhere(options)));
+/** Returns the statement that starts the bundle. */
+function callOf(options: RunOptions, { reportUrl }: ResultsServer): string {
+  return `await globalThis.runEverywhere(${JSON.stringify(options)}, "${reportUrl}");`;
+}
 
-needs("node").test(
-  "the contract holds in Node, at a cluster whose leader dies",
-  () =>
-    withDyingLeader([], async (options) => {
-      const directory = await Deno.makeTempDir();
-      const script = `${directory}/cases.mjs`;
-      await Deno.writeTextFile(
-        script,
-        `${await bundle(EVERYWHERE)}\nawait globalThis.runEverywhere(${
-          JSON.stringify(options)
-        });\n`,
-      );
-      await runOrThrow("node", [script]);
-      await Deno.remove(directory, { recursive: true });
-    }),
+function runInNode(program: string): Promise<void> {
+  return withDyingLeader(async (options, results) => {
+    using directory = new TemporaryDirectory();
+    const script = `${await bundle(EVERYWHERE)}\n${callOf(options, results)}\n`;
+    await runOrThrow(program, [directory.write("cases.mjs", script)]);
+  });
+}
+
+slow.test(
+  "the contract holds in Deno, at a cluster whose leader dies",
+  () => withDyingLeader((options, { reportUrl }) => runEverywhere(options, reportUrl)),
+);
+
+needs(NODE_20).test(
+  "the contract holds in Node 20, at a cluster whose leader dies",
+  () => runInNode("node"),
+);
+
+needs("node-newest").test(
+  "the contract holds in the newest Node, at a cluster whose leader dies",
+  () => runInNode("node-newest"),
 );
 
 needs("chromium").test(
   "the contract holds in a browser, at a cluster whose leader dies",
   () =>
-    withDyingLeader(["--cors-origin", "ORIGIN"], async (options, results) => {
-      results.serve(await bundle(EVERYWHERE), `await runEverywhere(${JSON.stringify(options)});`);
-      await using _page = await BrowserPage.open(results.origin);
-      await results.received(CASES.length);
+    withDyingLeader(async ({ client: { tls: _, ...client }, vacantUrl }, results) => {
+      results.serve(await bundle(EVERYWHERE), callOf({ client, vacantUrl }, results));
+      // A page cannot name a CA.
+      await using _page = await BrowserPage.open(results.origin, { ignoreHTTPSErrors: true });
+      await results.received(ALL_PASSED.length);
     }),
 );

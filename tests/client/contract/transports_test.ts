@@ -1,8 +1,9 @@
 import { assertEquals } from "@std/assert";
-import { connect, type ConnectOptions, type Kv } from "@raftkv/client";
+import { connect, type ConnectedClient, type ConnectOptions, type Kv } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
 import { loadNodeConfig, startNode } from "@raftkv/server";
 import { CASES } from "./cases.ts";
+import { CLIENT_CASES } from "./client_cases.ts";
 
 let sockets = 0;
 
@@ -12,7 +13,7 @@ const counted = (url: string, protocol: string): WebSocket => {
 };
 
 /** Returns a store that is reached through a port of this machine. */
-async function remote(options: Partial<ConnectOptions>): Promise<Kv> {
+async function remote(options: Partial<ConnectOptions>): Promise<ConnectedClient> {
   const flags = { listen: "127.0.0.1:0", data: ":memory:" };
   const node = await startNode(loadNodeConfig({ flags, env: {}, file: null }));
   return connect({ endpoints: [node.url], ...options, onClose: () => node.close() });
@@ -51,4 +52,11 @@ for (const [transport, { open, sockets: expected }] of Object.entries(TRANSPORTS
       }
     });
   }
+}
+
+for (const { name, run } of CLIENT_CASES) {
+  Deno.test(`over HTTP, ${name}`, async () => {
+    await using kv = await remote({ webSocket: false });
+    await run({ kv, prefix: "case/" });
+  });
 }

@@ -1,0 +1,124 @@
+// Cases for the methods that operate a cluster of three nodes, with its root token. One node may be
+// cut off, and may be the one that responds.
+
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import type { ConnectedClient } from "@raftkv/client";
+import { until } from "../../support/harness/until.ts";
+import { type Case, fails, type Ground } from "./case.ts";
+
+/** A cluster that no other case uses meanwhile. */
+export interface OperatorGround extends Ground<ConnectedClient> {
+  /** Returns a further client, with the root token unless another is given. */
+  readonly connect: (token?: string) => ConnectedClient;
+  /** A URL for a member, at which nothing listens. */
+  readonly vacantUrl: string;
+}
+
+const IDS = ["n1", "n2", "n3"];
+/** The name of the root token. */
+const ROOT = "(root)";
+
+const namesOf = (all: readonly { readonly name: string }[]) => all.map(({ name }) => name);
+
+export const OPERATOR_CASES: readonly Case<OperatorGround>[] = [
+  {
+    name: "a closed client ends its watches, and refuses requests",
+    async run({ connect, prefix }) {
+      for (const close of ["close", Symbol.asyncDispose] as const) {
+        const kv = connect();
+        const events = kv.watch({ prefix, initial: true });
+        await events.next();
+        const next = events.next();
+        await kv[close]();
+        assertEquals((await next).done, true);
+        await assertRejects(() => kv.get(prefix), DOMException, "closed");
+      }
+    },
+  },
+  {
+    name: "a token may do what its role allows, until either is gone",
+    async run({ kv, connect, prefix }) {
+      await kv.auth.putRole("app", { read: [prefix], write: [prefix] });
+      assert(namesOf(await kv.auth.roles()).includes("app"));
+      const app = connect((await kv.auth.createToken("shop", { roles: ["app"] })).token);
+      try {
+        const { enabled, token } = await app.auth.status();
+        assertEquals([enabled, token?.name], [true, "shop"]);
+        await app.put(`${prefix}own`, 1);
+        await fails("permission_denied", () => app.put("foreign", 1));
+        await kv.auth.deleteRole("app");
+        await fails("permission_denied", () => app.put(`${prefix}own`, 2));
+        await kv.auth.revokeToken("shop");
+        assert(!namesOf(await kv.auth.tokens()).includes("shop"));
+      } finally {
+        await app.close();
+      }
+    },
+  },
+  {
+    name: "a certificate is bound as a token with its common name",
+    async run({ kv }) {
+      await kv.auth.bindCertificate("bound", { roles: ["root"], commonName: "shop.example.com" });
+      const bound = (await kv.auth.tokens()).find(({ name }) => name === "bound");
+      assertEquals(bound?.commonName, "shop.example.com");
+    },
+  },
+  {
+    name: "the audit names the author of a change",
+    async run({ kv, prefix }) {
+      const key = `${prefix}audited`;
+      await kv.auth.configure({ audit: true });
+      const { modRevision } = await kv.put(key, 1);
+      const change = await kv.auth.lastChange(key);
+      assertEquals([change.modRevision, change.author?.token], [modRevision, ROOT]);
+      const readLog = async () => new Response(await kv.auditLog()).text();
+      await until("the change in a node's log", async () => (await readLog()).includes(key));
+    },
+  },
+  {
+    name: "a backup has what was written",
+    async run({ kv, prefix }) {
+      await kv.put(`${prefix}saved`, "a value for the backup");
+      // A stream that meets a node without a leader waits for a share of its time limit.
+      const file = await until("a backup", () => kv.backup({ timeoutMs: 6_000 }));
+      assert((await new Response(file).text()).includes("a value for the backup"));
+    },
+  },
+  {
+    name: "a node tells of itself and its clients, and takes a snapshot",
+    async run({ kv }) {
+      assert(kv.endpoints.length > 0 && kv.endpoints.every((url) => url.startsWith("https://")));
+      await until("a healthy node", async () => (await kv.health()).status === "ok");
+      assertEquals((await kv.describeNode()).tokenName, ROOT);
+      assertMatch(await kv.metrics(), /^raftkv_network_connections \d/m);
+      await until("a sample", async () => (await kv.samples()).samples.length > 0);
+      const isListed = async () => namesOf((await kv.clients()).clients).includes(ROOT);
+      await until("the client in a node's list", isListed);
+      const { nodeId, sizeBytes } = await kv.takeSnapshot();
+      assert(IDS.includes(nodeId) && sizeBytes > 0);
+    },
+  },
+  {
+    name: "a learner is a member until it is removed",
+    async run({ kv, vacantUrl: url }) {
+      const { members } = await kv.changeMembers({ add: [{ url, voter: false }] });
+      const added = members.find((member) => member.url === url);
+      assertEquals(added?.role, "learner");
+      await kv.changeMembers({ remove: [added!.id] });
+      assertEquals((await kv.members()).members.map(({ id }) => id), IDS);
+    },
+  },
+  {
+    name: "the leadership moves to a follower that the status names",
+    async run({ kv }) {
+      const follower = await until("a follower of a leader", async () => {
+        const { nodes, leaderId } = await kv.status();
+        assertEquals(nodes.map(({ id }) => id), IDS);
+        return leaderId !== null &&
+          nodes.find((node) => node.role === "follower" && node.leaderId === leaderId);
+      });
+      assertEquals((await kv.moveLeader(follower.id)).id, follower.id);
+      await until("a node to name the leader", async () => (await kv.leader()).id === follower.id);
+    },
+  },
+];
