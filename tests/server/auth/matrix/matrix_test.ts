@@ -1,6 +1,7 @@
 // Every certificate of the matrix before `openssl verify`, the check, and each way to connect.
 
 import { assertEquals, assertMatch } from "@std/assert";
+import type { SocketLike } from "@raftkv/client";
 import { isIP } from "node:net";
 import { EtcdClient } from "@raftkv/server/etcd-client";
 import { dialWs } from "@raftkv/transport";
@@ -91,8 +92,8 @@ async function namesAtNode(
 
 type Client = (url: string, ca: string) => Promise<unknown>;
 
-function closeOf(socket: WebSocket): Promise<unknown> {
-  return new Promise((resolve) => socket.onclose = resolve);
+function closeOf(socket: SocketLike): Promise<unknown> {
+  return new Promise((resolve) => socket.addEventListener("close", () => resolve(null)));
 }
 
 const STRICT_CLIENTS: Record<string, Client> = {
@@ -117,7 +118,7 @@ const FETCH_CLIENTS: Record<string, Client> = {
   "the client's WebSocket": (url, ca) => {
     const { webSocket, close } = transportOf({ endpoints: [url], tls: { ca } });
     const socket = webSocket && webSocket(url.replace("http", "ws"), "raftkv.v1");
-    return closeOf(socket as WebSocket).finally(close);
+    return closeOf(socket as SocketLike).finally(close);
   },
   "the client of Deno KV": (url, ca) => {
     const { fetch, close } = http2Fetch({ ca })!;
