@@ -27,11 +27,10 @@ else {
   }
 }
 
-async function checkMachine({ trials, events }: Options): Promise<void> {
+async function checkMachine({ trials }: Options): Promise<void> {
   requireOpenFiles(Math.max(...trials.map(({ size }) => size)));
   if (trials.some(({ system }) => system === "etcd")) await requireProgram(ETCD, "etcd-server");
   if (trials.some(({ language }) => language === "go")) requireGo();
-  if (events.includes("capacity")) await requireProgram("h2load", "nghttp2-client");
 }
 
 async function bench(options: Options): Promise<number> {

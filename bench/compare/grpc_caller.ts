@@ -20,6 +20,8 @@ export interface Endpoint {
   readonly url: string;
   readonly tls: ClientTls;
   readonly token?: string | undefined;
+  /** The time that the node is told it has for each call. */
+  readonly timeoutMs?: number;
 }
 
 interface Stream {
@@ -202,7 +204,7 @@ export class GrpcCaller implements Caller<GrpcCall> {
   }
 }
 
-function headOf({ url, token }: Endpoint, path: string): Record<string, string> {
+function headOf({ url, token, timeoutMs }: Endpoint, path: string): Record<string, string> {
   const { protocol, host } = new URL(url);
   return {
     ":method": "POST",
@@ -211,6 +213,7 @@ function headOf({ url, token }: Endpoint, path: string): Record<string, string> 
     ":authority": host,
     "content-type": "application/grpc",
     te: "trailers",
+    ...timeoutMs === undefined ? {} : { "grpc-timeout": `${timeoutMs}m` },
     ...token === undefined ? {} : { authorization: `Bearer ${token}` },
   };
 }

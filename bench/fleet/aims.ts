@@ -8,14 +8,12 @@ interface Aim {
   readonly isMet: (figures: Figures) => boolean;
 }
 
-const SERVED_PERCENT_MIN = 80;
-
 const REGISTERED: Aim = { name: "all registered", isMet: ({ unregistered }) => unregistered === 0 };
 const NO_LOSS: Aim = { name: "no lease lost", isMet: ({ leasesLost }) => leasesLost === 0 };
 const NO_ELECTION: Aim = { name: "no election", isMet: ({ elections }) => elections === 0 };
-const SERVED: Aim = {
-  name: `${SERVED_PERCENT_MIN}% of the capacity served`,
-  isMet: ({ servedPercent = NaN }) => servedPercent >= SERVED_PERCENT_MIN,
+const NO_FAILED_PUT: Aim = {
+  name: "no failed put of a bystander",
+  isMet: ({ bystanderFailures }) => bystanderFailures === 0,
 };
 
 const AIMS: Readonly<Record<EventName, readonly Aim[]>> = {
@@ -24,7 +22,7 @@ const AIMS: Readonly<Record<EventName, readonly Aim[]>> = {
   kill: [REGISTERED, NO_LOSS],
   roll: [REGISTERED, NO_LOSS],
   capacity: [REGISTERED, NO_LOSS, NO_ELECTION],
-  overload: [REGISTERED, NO_LOSS, NO_ELECTION, SERVED],
+  overload: [REGISTERED, NO_LOSS, NO_ELECTION, NO_FAILED_PUT],
 };
 
 /** Returns the names of the aims that an event has missed. */

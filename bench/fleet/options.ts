@@ -29,12 +29,15 @@ Each client has its own connections, a key under a lease of 10 s, and a watch of
   kill      the leader is killed, and restarted after 1 s  no lease lost
   roll      each node is stopped and started in turn       no lease lost
   capacity  another token writes in a closed loop          no lease lost, no election
-  overload  it offers twice that rate on 300 connections   the same, and 80% of the capacity served
+  overload  it offers twice that rate on 300 connections   the same, and no failed put of a bystander
+
+The capacity is measured after a warm-up of 20 s. A put is served if it succeeds within its 5 s. The
+bystander has the fleet's token. A put of it that takes more than a second gets a remark.
 
 After each event all clients must be registered within a minute, or the run ends. A lease is lost if
 its client saw it end, or its key is gone. The exit code is 1 if RaftKV missed an aim, or a run failed.
 
-It needs Linux, and: apt-get install nghttp2-client etcd-server golang-go golang-etcd-server-dev`;
+It needs Linux, and: apt-get install etcd-server golang-go golang-etcd-server-dev`;
 
 const TASK = "bench fleet";
 const SIZES = { go: 1_000, ts: 250 };

@@ -18,7 +18,7 @@ export const FIGURES = {
   clientKiB: ["memory of a node for each client", "KiB"],
   plannedRate: ["puts planned", "1/s"],
   offeredRate: ["puts offered", "1/s"],
-  servedRate: ["puts served", "1/s"],
+  servedRate: ["puts served within their deadline", "1/s"],
   servedPercent: ["share of the capacity served", "%"],
   bystanderMsMax: ["slowest put of a bystander", "ms"],
   bystanderFailures: ["failed puts of a bystander", ""],

@@ -1,17 +1,18 @@
 // Measures the capacity of a cluster, and what it still does when it is offered twice as much.
 
 import { openLoop } from "../compare/open_loop.ts";
-import { Flood, FLOOD_KEY } from "./flood.ts";
-import { interruptible, pause } from "./interruption.ts";
+import { Flood } from "./flood.ts";
+import { interruptible } from "./interruption.ts";
 import type { Figures } from "./outcome.ts";
 import type { Stage } from "./stage.ts";
-import type { WriteCount } from "./store_reader.ts";
 
-/** The time for the handshakes, and for nodes that have just restarted to compile their code. */
-const WARM_UP_SECONDS = 2;
+/** The time for the nodes to compile their code and grow their heaps, until which they get faster. */
+const WARM_UP_SECONDS = 20;
 const CAPACITY_SECONDS = 5;
 const OVERLOAD_FACTOR = 2;
 const BYSTANDER_RATE = 10;
+/** A slower put gets a remark, and fails no run: a busy machine can cause one. */
+const BYSTANDER_MS_AIM = 1_000;
 /** With less of the planned rate, the overload is not the one that the aims speak of. */
 const OFFERED_SHARE_MIN = 0.9;
 
@@ -32,13 +33,10 @@ export class Overloader {
 
   /** Measures the puts a second of a closed loop. */
   async measureCapacity(): Promise<Figures> {
-    const seconds = WARM_UP_SECONDS + CAPACITY_SECONDS;
-    await using flood = new Flood(this.#stage.floodAccess, { seconds });
+    const shape = { warmUpSeconds: WARM_UP_SECONDS, seconds: CAPACITY_SECONDS };
+    await using flood = new Flood(this.#stage.floodAccess, shape);
     this.#flood = flood;
-    await pause(WARM_UP_SECONDS);
-    const [first] = await Promise.all([this.#highestCount(), pause(CAPACITY_SECONDS)]);
-    this.#capacity = await this.#servedRateSince(first);
-    await flood.offeredRate();
+    this.#capacity = (await flood.rates()).servedRate;
     if (this.#capacity === 0) throw new Error("Cannot measure the capacity: No put has succeeded");
     return { servedRate: this.#capacity };
   }
@@ -50,13 +48,11 @@ export class Overloader {
     // The bystander has its connections before the load begins.
     await interruptible(Promise.allSettled(nodes.map((_, at) => put(at))));
     const plannedRate = OVERLOAD_FACTOR * this.#capacity;
-    const first = await this.#highestCount();
-    await using flood = new Flood(floodAccess, { seconds, rate: plannedRate });
+    await using flood = new Flood(floodAccess, { warmUpSeconds: 0, seconds, rate: plannedRate });
     this.#flood = flood;
+    await flood.untilConnected();
     const bystander = openLoop(put, { rate: BYSTANDER_RATE, seconds });
-    await pause(seconds);
-    const servedRate = await this.#servedRateSince(first);
-    const offeredRate = await flood.offeredRate();
+    const { offeredRate, servedRate } = await flood.rates();
     const { maxMs, failed } = await interruptible(bystander);
     return {
       plannedRate,
@@ -67,32 +63,21 @@ export class Overloader {
       bystanderFailures: failed,
     };
   }
+}
 
-  /** Returns the count of the node that is furthest ahead. */
-  async #highestCount(): Promise<WriteCount> {
-    const counts = await this.#stage.reader.writeCounts(FLOOD_KEY);
-    return counts.reduce((highest, count) => count.writes > highest.writes ? count : highest);
-  }
-
-  /** Returns the puts that the store has applied in a second since an earlier count. */
-  async #servedRateSince(first: WriteCount): Promise<number> {
-    const after = await this.#stage.reader.writeCounts(FLOOD_KEY);
-    // A follower may lag. A late answer includes more of the backlog, so each has its own time.
-    const rates = after.map(({ writes, atMs }) =>
-      1_000 * (writes - first.writes) / (atMs - first.atMs)
-    );
-    return Math.max(0, ...rates);
-  }
+/** Returns a remark if a put of the bystander took longer than it should. */
+export function bystanderRemarksOf({ bystanderMsMax = 0 }: Figures): string[] {
+  if (bystanderMsMax <= BYSTANDER_MS_AIM) return [];
+  return [`A put of the bystander took longer than the aim of ${BYSTANDER_MS_AIM / 1_000} s.`];
 }
 
 /** Returns a remark if an overload was smaller than planned. */
 export function offerRemarksOf({ plannedRate, offeredRate }: Figures): string[] {
   if (plannedRate === undefined || offeredRate === undefined) return [];
-  if (Number.isNaN(offeredRate)) return ["The offered rate is unknown: h2load did not end."];
   const share = offeredRate / plannedRate;
   if (share >= OFFERED_SHARE_MIN) return [];
   return [
     `Only ${Math.floor(100 * share)}% of the planned puts were offered: ` +
-    "the generator fell behind, or the nodes held up its connections.",
+    "the generator fell behind.",
   ];
 }

@@ -69,7 +69,6 @@ function cellOf(name: FigureName, value: number | undefined): string {
   if (value === undefined) return "";
   if (Number.isNaN(value)) return "?";
   const [, unit] = FIGURES[name];
-  // A share that misses its aim must not be rounded up to it.
   if (unit === "%" || unit === "") return Math.floor(value).toLocaleString("en-US");
   return unit === "cores" ? value.toFixed(2) : figure(value);
 }

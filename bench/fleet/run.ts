@@ -8,7 +8,7 @@ import { Fleet } from "./fleet.ts";
 import { interruption, pause } from "./interruption.ts";
 import type { Options, Trial } from "./options.ts";
 import type { EventName, Figures, Outcome } from "./outcome.ts";
-import { offerRemarksOf, Overloader } from "./overload.ts";
+import { bystanderRemarksOf, offerRemarksOf, Overloader } from "./overload.ts";
 import { killLeader, restartInTurn, type Stage, type StageSettings, startStage } from "./stage.ts";
 import { limitRemarksOf, UsageMeter, usageOf } from "./usage_meter.ts";
 
@@ -69,7 +69,11 @@ export async function* runEvents(settings: RunSettings): AsyncGenerator<Outcome>
       elections: after.term - before.term,
       unregistered,
     };
-    remarks.push(...limitRemarksOf([...samples, ...meter.take()]), ...offerRemarksOf(figures));
+    remarks.push(
+      ...limitRemarksOf([...samples, ...meter.take()]),
+      ...offerRemarksOf(figures),
+      ...bystanderRemarksOf(figures),
+    );
     if (unregistered > 0) remarks.push("The fleet has not recovered, so the run ends here.");
     yield { event, figures, remarks };
     if (unregistered > 0) return;

@@ -6,12 +6,6 @@ import { interruptible } from "./interruption.ts";
 
 const TIMEOUT_MS = 10_000;
 
-/** The number of writes that a key has had, as one node knew it at some time. */
-export interface WriteCount {
-  readonly writes: number;
-  readonly atMs: number;
-}
-
 /** The nodes, and what admits a client to them. */
 export interface Access {
   readonly endpoints: readonly string[];
@@ -19,9 +13,9 @@ export interface Access {
   readonly token: string | undefined;
 }
 
-/** The fields of a range's response that are read here. Keys are in Base64, and numbers are text. */
+/** The fields of a range's response that are read here. Keys are in Base64. */
 interface RangeResponse {
-  readonly kvs?: readonly { readonly key: string; readonly version: string }[];
+  readonly kvs?: readonly { readonly key: string }[];
 }
 
 /** Keeps a connection to each node, so that a reading under load needs no handshake. */
@@ -49,26 +43,19 @@ export class StoreReader implements Disposable {
     return new Set(listed!.kvs?.map(({ key }) => atob(key)));
   }
 
-  /** Returns the count of each node that answers. Such a read does not wait for pending writes. */
-  async writeCounts(key: string): Promise<WriteCount[]> {
-    const range = { key: btoa(key), serializable: true };
-    const answers = await this.#askAll<RangeResponse>("kv/range", range);
-    return answers.map(({ kvs, atMs }) => ({ writes: Number(kvs?.[0]?.version ?? 0), atMs }));
-  }
-
   [Symbol.dispose](): void {
     this.#client[Symbol.dispose]();
   }
 
   /**
-   * Returns the answers that come in time, each with the time of its arrival.
+   * Returns the answers that come in time.
    *
    * @throws if there is none
    */
-  async #askAll<Answer>(method: string, request: object): Promise<(Answer & { atMs: number })[]> {
+  async #askAll<Answer>(method: string, request: object): Promise<Answer[]> {
     const results = await interruptible(Promise.allSettled(this.#endpoints.map(async (url) => {
       const text = await this.#client.call(`${url}/v3/${method}`, "POST", request);
-      return { ...JSON.parse(text) as Answer, atMs: performance.now() };
+      return JSON.parse(text) as Answer;
     })));
     const answers = results.flatMap((each) => each.status === "fulfilled" ? [each.value] : []);
     if (answers.length > 0) return answers;

@@ -40,13 +40,31 @@ Deno.test("A key that is written while the store lists its keys is not lost", as
 });
 
 Deno.test("An election misses the aim of an overload, but not that of a restart", () => {
-  const figures = { unregistered: 0, leasesLost: 0, elections: 1, servedPercent: 80 };
+  const figures = { unregistered: 0, leasesLost: 0, elections: 1, bystanderFailures: 0 };
   assertEquals(missesOf({ event: "overload", figures, remarks: [] }), ["no election"]);
   assertEquals(missesOf({ event: "roll", figures, remarks: [] }), []);
 });
 
+Deno.test("An overload misses its aim by a bystander's failed put, not by the share served", () => {
+  const figures = {
+    unregistered: 0,
+    leasesLost: 0,
+    elections: 0,
+    servedPercent: 1,
+    bystanderFailures: 1,
+  };
+  assertEquals(missesOf({ event: "overload", figures, remarks: [] }), [
+    "no failed put of a bystander",
+  ]);
+});
+
 Deno.test("A figure that could not be measured misses its aim", () => {
-  const figures: Figures = { unregistered: 0, leasesLost: 0, elections: NaN, servedPercent: NaN };
+  const figures: Figures = {
+    unregistered: 0,
+    leasesLost: 0,
+    elections: NaN,
+    bystanderFailures: NaN,
+  };
   assertEquals(missesOf({ event: "overload", figures, remarks: [] }).length, 2);
 });
 
