@@ -24,10 +24,15 @@ export interface Endpoint {
   readonly timeoutMs?: number;
 }
 
+/** A call of gRPC, or with a method a request of the HTTP API, whose status is not read. */
+export interface Http2Call extends Omit<GrpcCall, "name"> {
+  readonly httpMethod?: string;
+}
+
 interface Stream {
   readonly id: number;
   readonly result: PromiseWithResolvers<Uint8Array>;
-  readonly call: GrpcCall;
+  readonly call: Http2Call;
   sentBytes: number;
   /** The bytes that the server has allowed beyond its first window. */
   grantedBytes: number;
@@ -85,10 +90,12 @@ export class GrpcCaller implements Caller<GrpcCall> {
     return caller;
   }
 
-  call(call: GrpcCall): Promise<Uint8Array> {
+  call(call: Http2Call): Promise<Uint8Array> {
     if (this.#failure !== null) return Promise.reject(this.#failure);
     const id = this.#streamId += 2;
-    const head = this.#heads.getOrInsertComputed(call.path, (path) => headOf(this.#endpoint, path));
+    const head = call.httpMethod === undefined
+      ? this.#heads.getOrInsertComputed(call.path, () => headOf(this.#endpoint, call))
+      : headOf(this.#endpoint, call);
     this.#block.clear();
     this.#hpack.encode(this.#block, null, head);
     this.#add([FRAME.headers, FLAG.endHeaders, id], this.#block.peek(0));
@@ -163,10 +170,12 @@ export class GrpcCaller implements Caller<GrpcCall> {
       stream.grantedBytes += u32At(payload, 0);
       this.#sendBody(stream);
     } else if (type === FRAME.data) {
-      stream.beginning ??= beginnings.copy(payload.subarray(PREFIX_BYTES, BEGINNING_BYTES));
+      const start = stream.call.httpMethod === undefined ? PREFIX_BYTES : 0;
+      stream.beginning ??= beginnings.copy(payload.subarray(start, BEGINNING_BYTES));
       stream.receivedBytes += payload.length;
       this.#serverWindowBytes -= payload.length;
-    } else if (type === FRAME.reset || (flags & FLAG.endStream) !== 0) {
+    }
+    if (type === FRAME.reset || (flags & FLAG.endStream) !== 0) {
       this.#streams.delete(id);
       // A call that fails has no message.
       if (stream.receivedBytes >= stream.call.responseBytesMin) {
@@ -204,15 +213,19 @@ export class GrpcCaller implements Caller<GrpcCall> {
   }
 }
 
-function headOf({ url, token, timeoutMs }: Endpoint, path: string): Record<string, string> {
+function headOf(
+  { url, token, timeoutMs }: Endpoint,
+  { path, httpMethod, body }: Http2Call,
+): Record<string, string> {
   const { protocol, host } = new URL(url);
   return {
-    ":method": "POST",
+    ":method": httpMethod ?? "POST",
     ":scheme": protocol.slice(0, -1),
     ":path": path,
     ":authority": host,
-    "content-type": "application/grpc",
-    te: "trailers",
+    ...httpMethod === undefined
+      ? { "content-type": "application/grpc", te: "trailers" }
+      : { "content-length": `${body.length}` },
     ...timeoutMs === undefined ? {} : { "grpc-timeout": `${timeoutMs}m` },
     ...token === undefined ? {} : { authorization: `Bearer ${token}` },
   };

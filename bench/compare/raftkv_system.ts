@@ -20,6 +20,8 @@ import type { Pairs, System, SystemName, SystemNode } from "./system.ts";
 export interface Build {
   /** The flags of each node, besides its own. */
   readonly flags?: readonly string[];
+  /** Further flags of Deno for each node. */
+  readonly runtimeFlags?: readonly string[];
   /** The bundle of an earlier commit, in place of that of the working tree. */
   readonly baseline?: string;
 }
@@ -42,9 +44,10 @@ export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
   readonly #client: HttpClient;
   readonly #deployment: Deployment;
   readonly #flags: readonly string[];
+  readonly #runtimeFlags: readonly string[];
   readonly #baseline: string | undefined;
 
-  constructor(deployment: Deployment, { flags = [], baseline }: Build) {
+  constructor(deployment: Deployment, { flags = [], runtimeFlags = [], baseline }: Build) {
     const { isSecure, isOpen, site, delayMs } = deployment;
     const hasTokens = isSecure && !isOpen;
     super({ hasTls: isSecure, hasRelays: delayMs > 0 });
@@ -54,6 +57,7 @@ export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
       ...["--secret-file", site.path("secret"), ...flags],
     ];
     this.name = baseline === undefined ? "RaftKV" : "Baseline";
+    this.#runtimeFlags = runtimeFlags;
     this.#baseline = baseline;
     this.#deployment = deployment;
     this.#admin = this.owned.use(new HttpClient(site.read("ca.crt")));
@@ -170,7 +174,7 @@ export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
 
   #nodeAt(place: Place, origin: readonly string[]): RaftKvNode {
     const args = [
-      ...[...RUN, this.path(BUNDLE)],
+      ...[...RUN, ...this.#runtimeFlags, this.path(BUNDLE)],
       ...["serve", "--supervised", "--listen", new URL(place.url).host],
       ...["--data", this.path(place.id), ...origin, ...this.#flags],
     ];

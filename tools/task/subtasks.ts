@@ -89,6 +89,7 @@ export const SUBTASKS = {
       "Count lost leases of many clients under restarts and overload, beside etcd",
       "run -A bench/fleet.ts",
     ],
+    bursts: ["Check bursts of puts, and floods without a token", "run -A bench/bursts.ts"],
     instructions: ["Count the instructions of a put and a get", "run -A bench/instructions.ts"],
     profile: ["Show where a leader under load spends its time", "run -A bench/profile.ts"],
     failover: [

@@ -1,0 +1,89 @@
+// The bytes that a connection of each flood sends. None has a token.
+
+import { Buffer } from "node:buffer";
+import { FLAG, FRAME } from "../../server/listener/http2/frames.ts";
+import { fieldsOf, frame, PREFACE } from "../../tests/server/listener/raw_http2.ts";
+
+/** What a connection does after its handshake of TLS. */
+export interface Flood {
+  readonly protocol: "h2" | "http/1.1";
+  /** Its first bytes. */
+  readonly opening?: Uint8Array;
+  /** The beginning of the node's answer to those, for which it waits. */
+  readonly acceptance?: string;
+  /** Returns the bytes of each further write, by its number. Without this, it closes at once. */
+  readonly batchOf?: (number: number) => Uint8Array;
+}
+
+const BATCH_BYTES = 16_384;
+const BATCH_REQUESTS = 256;
+const PATH = "/v1/kv/flood";
+const HTTP1 = "HTTP/1.1\r\nhost: 127.0.0.1\r\n";
+const HTTP2 = { protocol: "h2", opening: Buffer.from(PREFACE) } as const;
+const HTTP2_GET = frame(FRAME.headers, FLAG.endHeaders | FLAG.endStream, 0, fieldsOf("GET", PATH));
+const WEBSOCKET = {
+  protocol: "http/1.1",
+  opening: Buffer.from(
+    `GET /v1/ws ${HTTP1}upgrade: websocket\r\nconnection: upgrade\r\n` +
+      "sec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA==\r\nsec-websocket-version: 13\r\n\r\n",
+  ),
+  acceptance: "HTTP/1.1 101",
+} as const;
+/** The bits of the first byte of a WebSocket's frame (RFC 6455, section 5.2). */
+const [CONTINUATION, TEXT, PING, FINAL] = [0, 1, 9, 0x80];
+const MESSAGE = '{"id":1,"op":"get","key":"flood"}';
+
+/** The floods by name. */
+export const FLOODS: Readonly<Record<string, Flood>> = {
+  "tls handshakes": { protocol: "http/1.1" },
+  "http1 pipelines": { protocol: "http/1.1", batchOf: repeat(`GET ${PATH} ${HTTP1}\r\n`) },
+  "http1 chunks": {
+    protocol: "http/1.1",
+    opening: Buffer.from(`PUT ${PATH} ${HTTP1}transfer-encoding: chunked\r\n\r\n`),
+    batchOf: repeat("1\r\n \r\n"),
+  },
+  "http2 frames": {
+    ...HTTP2,
+    batchOf: repeat([
+      ...frame(FRAME.ping, 0, 0, new Array(8).fill(0)),
+      ...frame(FRAME.settings, 0, 0, []),
+      ...frame(FRAME.windowUpdate, 0, 0, [0, 0, 0, 1]),
+      ...frame(FRAME.priority, 0, 1, [0, 0, 0, 0, 0]),
+    ]),
+  },
+  "http2 requests": {
+    ...HTTP2,
+    // The window has room for all responses.
+    opening: Buffer.from([...PREFACE, ...frame(FRAME.windowUpdate, 0, 0, [0x40, 0, 0, 0])]),
+    batchOf: http2RequestsOf,
+  },
+  "websocket pings": { ...WEBSOCKET, batchOf: repeat(socketFrameOf(FINAL | PING, "")) },
+  "websocket fragments": {
+    ...WEBSOCKET,
+    batchOf: repeat([
+      ...socketFrameOf(TEXT, MESSAGE),
+      ...Array.from({ length: 1_000 }, () => socketFrameOf(CONTINUATION, " ")).flat(),
+      ...socketFrameOf(FINAL | CONTINUATION, ""),
+    ]),
+  },
+  "websocket messages": { ...WEBSOCKET, batchOf: repeat(socketFrameOf(FINAL | TEXT, MESSAGE)) },
+};
+
+function repeat(unit: string | readonly number[]): () => Uint8Array {
+  const batch = Buffer.alloc(BATCH_BYTES - BATCH_BYTES % unit.length, Buffer.from(unit));
+  return () => batch;
+}
+
+function http2RequestsOf(number: number): Uint8Array {
+  const batch = Buffer.alloc(BATCH_REQUESTS * HTTP2_GET.length, Buffer.from(HTTP2_GET));
+  for (let at = 0; at < BATCH_REQUESTS; at++) {
+    const streamId = 2 * (number * BATCH_REQUESTS + at) + 1;
+    batch.writeUInt32BE(streamId, at * HTTP2_GET.length + 5);
+  }
+  return batch;
+}
+
+/** Returns a short frame with a mask of zeros. */
+function socketFrameOf(firstByte: number, text: string): number[] {
+  return [firstByte, 0x80 | text.length, 0, 0, 0, 0, ...Buffer.from(text)];
+}

@@ -1,0 +1,16 @@
+// A row of the table.
+
+import type { Conditions, Stage } from "./stage.ts";
+
+/** What a row has measured. It fails if it has a fault. */
+export interface Verdict {
+  readonly figures: string;
+  readonly faults: readonly string[];
+}
+
+/** A load. Rows with the same object as their conditions share a cluster. */
+export interface Row {
+  readonly name: string;
+  readonly conditions: Conditions;
+  readonly run: (stage: Stage) => Promise<Verdict>;
+}

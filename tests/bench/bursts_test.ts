@@ -1,0 +1,36 @@
+// How the benchmark of bursts judges, and that its clients speak the node's protocols.
+
+import { assertEquals, assertRejects } from "@std/assert";
+import { type Answer, faultsOf } from "../../bench/bursts/burst.ts";
+import { WRITERS } from "../../bench/bursts/writers.ts";
+import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
+import { heavy } from "../support/heavy.ts";
+
+function servedAt(revision: number, valueBytes = 1): Answer {
+  return { revision, valueBytes, ms: 1 };
+}
+
+Deno.test("The connections of a burst may overtake each other", () => {
+  assertEquals(faultsOf([[servedAt(2), servedAt(4)], [servedAt(1), servedAt(3)]]), []);
+});
+
+Deno.test("A failed put is a fault of a burst, and hides no change of order", () => {
+  const failed = { failure: "late", valueBytes: 1, ms: 1 };
+  assertEquals(faultsOf([[servedAt(2), failed, servedAt(1, 8)], [failed]]), [
+    "2 failed (late)",
+    "1 of 8 B overtook one of 1 B",
+  ]);
+});
+
+heavy.test("The writer of each protocol returns a put's revision, or rejects", async () => {
+  await using site = new InProcessCluster();
+  const node = await site.start();
+  const kv = site.connect(node);
+  for (const [protocol, open] of Object.entries(WRITERS)) {
+    const { revision } = await kv.put("key", protocol);
+    using writer = await open(node.url, 60_000);
+    const revisions = await Promise.all([writer.put("key", "a"), writer.put("key", "b")]);
+    assertEquals(revisions, [revision + 1, revision + 2], protocol);
+    await assertRejects(() => writer.put("", "c"));
+  }
+});
