@@ -2,25 +2,12 @@
 
 import { fileURLToPath } from "node:url";
 import { Program } from "../../tests/support/harness/program.ts";
+import type { FloodRates, FloodShape } from "./flood_program.ts";
 import { holdsWithin, interruptible } from "./interruption.ts";
 import type { Access } from "./store_reader.ts";
 
 const SOURCE = fileURLToPath(new URL("./flood_program.ts", import.meta.url));
 const CONNECT_SECONDS_MAX = 60;
-
-/** The length of a load, and its puts a second. Without a rate, each answer brings the next put. */
-export interface FloodShape {
-  /** The time before the puts count. */
-  readonly warmUpSeconds: number;
-  readonly seconds: number;
-  readonly rate?: number;
-}
-
-/** The puts a second that were sent, and those that succeeded within their deadline. */
-export interface FloodRates {
-  readonly offeredRate: number;
-  readonly servedRate: number;
-}
 
 /** A running load. */
 export class Flood implements AsyncDisposable {

@@ -6,8 +6,21 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { putCall } from "../compare/grpc.ts";
 import { GrpcCaller } from "../compare/grpc_caller.ts";
 import { VALUE } from "../compare/load.ts";
-import type { FloodRates, FloodShape } from "./flood.ts";
 import type { Access } from "./store_reader.ts";
+
+/** The length of a load, and its puts a second. Without a rate, each answer brings the next put. */
+export interface FloodShape {
+  /** The time before the puts count. */
+  readonly warmUpSeconds: number;
+  readonly seconds: number;
+  readonly rate?: number;
+}
+
+/** The puts a second that were sent, and those that succeeded within their deadline. */
+export interface FloodRates {
+  readonly offeredRate: number;
+  readonly servedRate: number;
+}
 
 const DEADLINE_MS = 5_000;
 const CLOSED_LOOP = { connections: 90, inFlight: 4 };
