@@ -40,7 +40,8 @@ export async function sendBurst(url: string, burst: Burst): Promise<Answers> {
     const value = sizes === "small" ? SMALL : mixedValueOf(connection * depth + at);
     const startMs = performance.now();
     const end = await writers[connection]!.put(`k${connection}`, value).then(
-      (revision) => ({ revision }),
+      (revision) =>
+        performance.now() - startMs <= timeoutMs ? { revision } : { failure: "served too late" },
       (error: Error) => ({ failure: error.message }),
     );
     unanswered -= 1;

@@ -14,7 +14,7 @@ export interface FloodSettings {
   readonly seconds: number;
 }
 
-/** What the program has done. Sent bytes may still be in the kernel's buffers. */
+/** The work of the program. Sent bytes may still be in the kernel's buffers. */
 export interface FloodCounts {
   connections: number;
   sentBytes: number;

@@ -2,9 +2,8 @@
 
 import { Buffer } from "node:buffer";
 import { FLAG, FRAME } from "../../server/listener/http2/frames.ts";
-import { fieldsOf, frame, PREFACE } from "../../tests/server/listener/raw_http2.ts";
 
-/** What a connection does after its handshake of TLS. */
+/** The conduct of a connection after its handshake of TLS. */
 export interface Flood {
   readonly protocol: "h2" | "http/1.1";
   /** Its first bytes. */
@@ -19,8 +18,26 @@ const BATCH_BYTES = 16_384;
 const BATCH_REQUESTS = 256;
 const PATH = "/v1/kv/flood";
 const HTTP1 = "HTTP/1.1\r\nhost: 127.0.0.1\r\n";
+const PREFACE = [
+  ...Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"),
+  ...http2FrameOf({ type: FRAME.settings }, []),
+];
+/** GET, https, the path and the authority, by the static table (RFC 7541, appendix A). */
+const GET_FIELDS = [
+  0x82,
+  0x87,
+  4,
+  PATH.length,
+  ...Buffer.from(PATH),
+  1,
+  9,
+  ...Buffer.from("127.0.0.1"),
+];
 const HTTP2 = { protocol: "h2", opening: Buffer.from(PREFACE) } as const;
-const HTTP2_GET = frame(FRAME.headers, FLAG.endHeaders | FLAG.endStream, 0, fieldsOf("GET", PATH));
+const HTTP2_GET = http2FrameOf(
+  { type: FRAME.headers, flags: FLAG.endHeaders | FLAG.endStream },
+  GET_FIELDS,
+);
 const WEBSOCKET = {
   protocol: "http/1.1",
   opening: Buffer.from(
@@ -45,16 +62,19 @@ export const FLOODS: Readonly<Record<string, Flood>> = {
   "http2 frames": {
     ...HTTP2,
     batchOf: repeat([
-      ...frame(FRAME.ping, 0, 0, new Array(8).fill(0)),
-      ...frame(FRAME.settings, 0, 0, []),
-      ...frame(FRAME.windowUpdate, 0, 0, [0, 0, 0, 1]),
-      ...frame(FRAME.priority, 0, 1, [0, 0, 0, 0, 0]),
+      ...http2FrameOf({ type: FRAME.ping }, new Array(8).fill(0)),
+      ...http2FrameOf({ type: FRAME.settings }, []),
+      ...http2FrameOf({ type: FRAME.windowUpdate }, [0, 0, 0, 1]),
+      ...http2FrameOf({ type: FRAME.priority, streamId: 1 }, [0, 0, 0, 0, 0]),
     ]),
   },
   "http2 requests": {
     ...HTTP2,
     // The window has room for all responses.
-    opening: Buffer.from([...PREFACE, ...frame(FRAME.windowUpdate, 0, 0, [0x40, 0, 0, 0])]),
+    opening: Buffer.from([
+      ...PREFACE,
+      ...http2FrameOf({ type: FRAME.windowUpdate }, [0x40, 0, 0, 0]),
+    ]),
     batchOf: http2RequestsOf,
   },
   "websocket pings": { ...WEBSOCKET, batchOf: repeat(socketFrameOf(FINAL | PING, "")) },
@@ -81,6 +101,11 @@ function http2RequestsOf(number: number): Uint8Array {
     batch.writeUInt32BE(streamId, at * HTTP2_GET.length + 5);
   }
   return batch;
+}
+
+/** Returns a frame whose size and stream are below 256. */
+function http2FrameOf({ type = 0, flags = 0, streamId = 0 }, payload: readonly number[]): number[] {
+  return [0, 0, payload.length, type, flags, 0, 0, 0, streamId, ...payload];
 }
 
 /** Returns a short frame with a mask of zeros. */

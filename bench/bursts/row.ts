@@ -2,7 +2,7 @@
 
 import type { Conditions, Stage } from "./stage.ts";
 
-/** What a row has measured. It fails if it has a fault. */
+/** The result of a row, which fails if it has a fault. */
 export interface Verdict {
   readonly figures: string;
   readonly faults: readonly string[];
