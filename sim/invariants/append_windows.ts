@@ -11,6 +11,7 @@
 // - An append with a single entry may exceed `appendBytesMax`, because an entry cannot be split.
 // - The count starts again after a snapshot request, in a new term, and with an append that is
 //   empty or does not continue the previous one. The leader then takes the earlier appends as lost.
+//   An empty append at the commit index only announces that, and leaves the count as it is.
 
 import { invariant, LIMITS } from "@raftkv/core";
 import {
@@ -49,7 +50,12 @@ export class AppendWindows implements Rule {
     if (message.type === "append_request") this.#onAppend(id, to, message);
   }
 
-  #onAppend(id: NodeId, to: NodeId, { entries, previous, term }: AppendRequest): void {
+  #onAppend(
+    id: NodeId,
+    to: NodeId,
+    { entries, leaderCommit, previous, term }: AppendRequest,
+  ): void {
+    if (entries.length === 0 && previous.index === leaderCommit) return;
     const { appendBytesMax, inFlightBytesMax, inFlightMessagesMax } = this.#windows;
     const bytes = sum(entries.map(entrySizeBytes));
     invariant(

@@ -15,6 +15,7 @@
 // 3. The leader goes back again, and resends entries that the follower holds.
 //
 // Exceptions:
+// - An empty append may announce the commit of entries that are in flight, once for each index.
 // - A follower that reports a damaged disk may be sent acknowledged entries again, since it has
 //   lost them.
 // - Any acceptance counts as a cause, even a late one. It still allows no acknowledged entry to be
@@ -49,6 +50,8 @@ interface Feed {
   isSnapshot: boolean;
   /** A lower bound of the leader's match index for the follower. */
   acknowledged: LogIndex;
+  /** The last commit index that an empty append has announced. */
+  announced: number;
   /** The cause for resending that has arisen in the current step. */
   cause: "none" | "accepted" | "other";
   /**
@@ -128,7 +131,7 @@ export class ResentEntries implements Rule {
 }
 
 function onAppend(
-  { entries, previous, term }: AppendRequest,
+  { entries, leaderCommit, previous, term }: AppendRequest,
   { feed, ...between }: {
     readonly feed: Feed;
     readonly id: NodeId;
@@ -142,6 +145,14 @@ function onAppend(
     "I47 late answers move nothing: what was acknowledged is not sent again",
     detail,
   );
+  const isNews = leaderCommit > Math.max(acknowledged, feed.announced);
+  const isInFlight = !feed.isSnapshot && leaderCommit <= (last?.end ?? 0);
+  if (entries.length === 0 && previous.index === leaderCommit && isNews && isInFlight) {
+    feed.announced = leaderCommit;
+    // A probe may look the same, so its rejection must count.
+    feed.isProbed = false;
+    return;
+  }
   const goesOn = last === null || (entries.length > 0 && previous.index >= last.end);
   invariant(
     goesOn || due !== "none",
@@ -159,6 +170,7 @@ function newFeed(): Feed {
     isProbed: false,
     isSnapshot: false,
     acknowledged: 0 as LogIndex,
+    announced: 0,
     cause: "none",
     due: "none",
   };

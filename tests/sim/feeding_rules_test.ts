@@ -109,6 +109,11 @@ refuses("entries that are sent again in a later step", LATE, () => {
   scene.send(append(3, { previous: [4, 3], entries: [3] }));
 });
 
+refuses("a commit that is announced twice", LATE, () => {
+  const announcement = append(3, { previous: [5, 3], commit: 5 });
+  feeding().send(announcement).send(announcement);
+});
+
 refuses("a probe that is repeated for a refusal of another", LATE, () => {
   const scene = feeding();
   const { n1, n2 } = scene;
