@@ -11,7 +11,7 @@ export const moveLeaderCommand: Command = defineCommand({
   usage: "[ID]",
   arity: [0, 1],
   details: [
-    "Without ID, the voter with the longest log becomes the leader. Writes wait during the " +
+    "Without ID, the nearest up-to-date voter becomes the leader. Writes wait during the " +
     "change, usually a few milliseconds, and none is lost. If the member does not become " +
     "leader within an election timeout, the old leader stays and the exit code is 1.",
   ],

@@ -5,6 +5,9 @@
 import type { Progress } from "./progress.ts";
 import { isBatching, type LeaderState, type NodeState } from "./state.ts";
 
+/** The round trip from which a follower is far. Those within a region take a few milliseconds. */
+const FAR_MS_MIN = 10;
+
 /** Returns the longest time for which a message is deferred. */
 export function deferralMsOf({ windows }: NodeState<unknown>): number {
   return windows.deferralMsMax ?? 0;
@@ -22,9 +25,21 @@ export function appendDueMsOf(state: NodeState<unknown>, progress: Progress): nu
 
 /** Returns when a follower must learn the commit index. In a stream of writes the next append carries it. */
 export function commitDueMsOf(state: NodeState<unknown>, progress: Progress): number {
-  const commitIndex = Math.min(state.commitIndex, progress.matchIndex);
+  const commitIndex = learnsCommitEarly(state, progress)
+    ? state.commitIndex
+    : Math.min(state.commitIndex, progress.matchIndex);
   if (commitIndex <= progress.sentCommit || isBatching(state)) return Infinity;
   return servesReads(state, progress) ? state.nowMs : progress.commitSentMs + deferralMsOf(state);
+}
+
+/** Whether a follower is far, and has been sent all committed entries but has not acknowledged them. */
+export function learnsCommitEarly(
+  { commitIndex }: NodeState<unknown>,
+  progress: Progress,
+): boolean {
+  const { state, matchIndex, nextIndex, roundTripMs } = progress;
+  const isFar = roundTripMs >= FAR_MS_MIN && roundTripMs < Infinity;
+  return isFar && state.kind === "replicate" && matchIndex < commitIndex && commitIndex < nextIndex;
 }
 
 /** Returns when a follower that was left out of a round of reads must be asked, too. */

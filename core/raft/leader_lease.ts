@@ -57,7 +57,9 @@ export function isVoteLeased(state: NodeState<unknown>): boolean {
 
 /** Returns the time since the leadership started, rounded down to milliseconds, for a heartbeat. */
 export function sendingTimeOf(state: NodeState<unknown>, lease: LeaseState): number {
-  return state.timing.leaseDriftMs === undefined ? 0 : Math.floor(state.nowMs - lease.beganMs);
+  const isTimed = state.timing.leaseDriftMs !== undefined ||
+    state.windows.deferralMsMax !== undefined;
+  return isTimed ? Math.floor(state.nowMs - lease.beganMs) : 0;
 }
 
 /** Renews a voter's lease from its response to a heartbeat. It starts when the heartbeat was sent. */

@@ -12,7 +12,7 @@ import { isRecentlyActive, type LeaderState, type NodeState } from "./state.ts";
 const TARGET_SYNCS = 3;
 
 /**
- * Starts a transfer to `target`, or to the active voter with the longest log. A second request
+ * Starts a transfer to `target`, or to the nearest active voter that keeps up. A second request
  * neither replaces nor prolongs it, since repeated requests would block writes for good.
  *
  * @returns Whether a transfer to such a target is in progress.
@@ -22,14 +22,17 @@ export function beginTransfer<Token>(state: NodeState<Token>, target: NodeId | n
   if (role.kind !== "leader") return false;
   if (role.transfer !== null) return target === null || target === role.transfer.target;
   if (state.nowMs < role.transferNotBeforeMs) return false;
-  const [chosen] = [...role.progress.values()]
+  const voters = [...role.progress.values()]
     .filter((progress) => isVoter(state.configuration, progress.id))
     .filter((progress) => target === null || progress.id === target)
     .filter((progress) => isRecentlyActive(state, progress))
     .sort((a, b) =>
       Number(isReplicating(b)) - Number(isReplicating(a)) || b.matchIndex - a.matchIndex
     );
-  if (chosen === undefined) return false;
+  const [best] = voters;
+  if (best === undefined) return false;
+  const [chosen = best] = voters.filter((each) => keepsUp(each, { best, nowMs: state.nowMs }))
+    .sort((a, b) => a.roundTripMs - b.roundTripMs);
   role.transfer = {
     target: chosen.id,
     deadlineMs: state.nowMs + state.timing.electionTimeoutMsMin +
@@ -37,6 +40,14 @@ export function beginTransfer<Token>(state: NodeState<Token>, target: NodeId | n
     asked: false,
   };
   return true;
+}
+
+/** Whether a follower has the log of the `best` one, or stores entries within a round trip after it. */
+function keepsUp(progress: Progress, { best, nowMs }: { best: Progress; nowMs: number }): boolean {
+  if (!isReplicating(progress)) return false;
+  if (progress.matchIndex === best.matchIndex) return true;
+  const lagMs = progress.appendTimer.durationMsAt(nowMs) - best.appendTimer.durationMsAt(nowMs);
+  return progress.maySend() && best.roundTripMs < Infinity && lagMs <= best.roundTripMs;
 }
 
 /** A follower whose connection has just broken is still active, but the leader only probes it. */

@@ -211,11 +211,11 @@ function forgetRemoved(state: NodeState<unknown>, leader: LeaderState<unknown>):
   }
 }
 
-/** Steps down after the leader's removal, for the voter with the longest log (thesis §4.2.2). */
+/** Steps down after the leader's removal, for the nearest voter with the longest log (thesis §4.2.2). */
 function retire<Token>(state: NodeState<Token>, leader: LeaderState<Token>): void {
   const [successor] = [...leader.progress.values()]
     .filter(({ id }) => state.configuration.voters.includes(id))
-    .sort((a, b) => b.matchIndex - a.matchIndex);
+    .sort((a, b) => b.matchIndex - a.matchIndex || a.roundTripMs - b.roundTripMs);
   if (successor !== undefined) {
     sendHeartbeat(state, leader, successor);
     state.outbox.send(successor.id, { type: "timeout_now", term: state.term });

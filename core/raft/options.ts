@@ -37,7 +37,10 @@ export interface FlowControlOptions {
   readonly appendBytesMax: number;
   /** Bytes of uncommitted entries beyond which a leader refuses proposals. */
   readonly uncommittedBytesMax: number;
-  /** Longest time for which a busy leader defers a message that no client waits for; 0 if not given. */
+  /**
+   * Longest time for which a busy leader defers a message that no client waits for; 0 if not given. If
+   * it is given, the leader also times its heartbeats, to tell near followers from far ones.
+   */
   readonly deferralMsMax?: number;
 }
 

@@ -123,7 +123,7 @@ export type Input =
   /** The disk became full but for the reserved space, or has free space again. */
   | { readonly kind: "disk_room"; readonly isShort: boolean }
   /**
-   * A leadership transfer to `target`, or to the most up-to-date voter if it is null. With `answer`, it
+   * A leadership transfer to `target`, or to the nearest up-to-date voter if it is null. With `answer`, it
    * is an operator's request, which is forwarded to the leader. Else it only affects this node.
    */
   | {

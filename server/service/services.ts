@@ -235,7 +235,7 @@ export interface AdminService {
   changeMembership(request: ChangeRequest, limit: TimeLimit): Promise<Membership>;
 
   /**
-   * Asks the leader to transfer the leadership to `target`, or to the most up-to-date voter if null, and
+   * Asks the leader to transfer the leadership to `target`, or to the nearest up-to-date voter if null, and
    * waits for the new leader. Another node may win the election.
    *
    * @throws {ApiError} if the leader refuses it, or it takes too long

@@ -34,6 +34,7 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
   "commitSentMs",
   "lastReadMs",
   "isInQuorum",
+  "roundTripMs",
   // The speed of disks only changes when a leader steps down or an election is repeated.
   "appendTimer",
   "lastWriteMs",

@@ -30,6 +30,19 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     kind: "detail that no program can rely on",
+    reason:
+      "A heartbeat repeated a commit index that an append had carried. Today's copy lacks it.",
+    tests: {
+      "b1d75142:tests/core/raft/scenarios_test.ts": [
+        "the scenario entry_before_term.txt plays as written",
+      ],
+      "7b6b5809:tests/core/raft/scenarios_test.ts": [
+        "the scenario entry_before_term.txt plays as written",
+      ],
+    },
+  },
+  {
+    kind: "detail that no program can rely on",
     reason: "The number of classes in the source of core/raft. Today's copy counts one more.",
     tests: {
       "b1d75142:tests/core/raft/node_memory_test.ts": ["toJSON leaves out no private field"],

@@ -175,8 +175,8 @@ export const MEMBERSHIP: readonly Mutant[] = [
     row: "own 5",
     bug: "a leader that removed itself hands over to the voter that is furthest behind",
     file: "core/raft/membership_change.ts",
-    anchor: ".sort((a, b) => b.matchIndex - a.matchIndex);\n  if (successor",
-    replacement: ".sort((a, b) => a.matchIndex - b.matchIndex);\n  if (successor",
+    anchor: "b.matchIndex - a.matchIndex ||",
+    replacement: "a.matchIndex - b.matchIndex ||",
     killer: {
       harness: "test",
       file: "core/raft/membership_change_test.ts",
