@@ -37,7 +37,8 @@ export class Durability {
   #corrupt: readonly LogIndex[];
   #inFlight: InFlight | null = null;
   #tickets = 0;
-  #lastWriteMs = 0;
+  /** The times of the last three batches, the newest first. */
+  readonly #writesMs: number[] = [];
 
   /** @param log As storage recovered it. */
   constructor(hardState: HardState, log: Pick<RaftLog, "lastIndex" | "corrupt">) {
@@ -64,7 +65,12 @@ export class Durability {
 
   /** The time that the last finished batch took; 0 before the first. */
   get lastWriteMs(): number {
-    return this.#lastWriteMs;
+    return this.#writesMs[0] ?? 0;
+  }
+
+  /** The median time of the last three batches, which a single slow or quick one does not move. */
+  get usualWriteMs(): number {
+    return this.#writesMs.toSorted((a, b) => a - b)[1] ?? this.lastWriteMs;
   }
 
   /** Returns for how many milliseconds a batch has been written; 0 if there is none. */
@@ -126,7 +132,7 @@ export class Durability {
       corrupt: this.#corrupt,
       inFlight: this.#inFlight,
       tickets: this.#tickets,
-      lastWriteMs: this.#lastWriteMs,
+      writesMs: this.#writesMs,
     };
   }
 
@@ -138,7 +144,7 @@ export class Durability {
       "a completion names the batch being written",
     );
     this.#inFlight = null;
-    this.#lastWriteMs = nowMs - written.sinceMs;
+    if (this.#writesMs.unshift(nowMs - written.sinceMs) > 3) this.#writesMs.pop();
     if (written.hardState !== null) this.#hardState = written.hardState;
     this.#written = indexMax(this.#written, written.through);
     const { repairs } = written;

@@ -3,7 +3,8 @@
 //
 // A stall of all disks is the exception. Leases count the time between the entries of one term, and no
 // holder can renew while nothing commits. The leader therefore stops taking commands, and ends its term
-// if the stall lasts. The time since its last entry then counts for no lease.
+// if the stall lasts. The time since its last entry then counts for no lease. Quick disks that turn slow
+// look like a stall at first, and cost one election.
 
 import { quorumValue } from "./quorum.ts";
 import type { LeaderState, NodeState, StepDownReason } from "./state.ts";
@@ -14,11 +15,8 @@ import type { LeaderState, NodeState, StepDownReason } from "./state.ts";
  */
 const MARGIN = 8;
 
-/** A batch that takes fewer election timeouts ends no term, unless the followers are faster. */
-const STALL_TIMEOUTS_MIN = 5;
-
-/** A batch that takes so long is a stall, however slow the last one was. */
-const STALL_MS_MAX = 20_000;
+/** The limit of that margin: more than four syncs of 1.5 s, and less than two thirds of a lease of 10 s. */
+const STALL_MS_MAX = 6_500;
 
 /** Returns the reason for which a leader must step down for its disk; null if it has none. */
 export function diskFaultOf(
@@ -29,11 +27,11 @@ export function diskFaultOf(
   const writingMs = durability.writingForMs(nowMs);
   if (writingMs < electionTimeoutMsMin) return null;
   if (writingMs >= MARGIN * followersWriteMs(state, leader)) return "slow_disk";
-  const stallMs = Math.max(
-    STALL_TIMEOUTS_MIN * electionTimeoutMsMin,
-    MARGIN * durability.lastWriteMs,
-  );
-  return writingMs >= Math.min(stallMs, STALL_MS_MAX) ? "stalled_disk" : null;
+  // Slow batches may be the onset of a stall, so they count only if the leader's vote was slow too.
+  const usualWriteMs = Math.min(durability.usualWriteMs, leader.voteWriteMs);
+  // A disk on which every batch exceeds the limit must still commit.
+  const stallMs = Math.max(Math.min(MARGIN * usualWriteMs, STALL_MS_MAX), 2 * usualWriteMs);
+  return writingMs >= stallMs ? "stalled_disk" : null;
 }
 
 /**

@@ -37,7 +37,8 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
   "roundTripMs",
   // The speed of disks only changes when a leader steps down or an election is repeated.
   "appendTimer",
-  "lastWriteMs",
+  "writesMs",
+  "voteWriteMs",
   "uncommittedSinceMs",
   "votesDueMs",
   "stepDownReason",

@@ -7,8 +7,8 @@
 // 3. No follower campaigns, so the node that cannot write stays the leader.
 //
 // Exceptions:
-// - A disk that was already slow gets more time: eight times the duration of its last batch. A slow
-//   disk must not be taken for one that hangs.
+// - A disk that was already slow gets more time: eight times the longer of its last two batches. A
+//   slow disk must not be taken for one that hangs.
 
 import { invariant } from "@raftkv/core";
 import type { BatchId, Envelope, NodeId, PersistBatch } from "@raftkv/core/raft";
@@ -26,8 +26,8 @@ export class StuckLeaders implements Rule {
   readonly #writing = new Map<NodeId, Map<BatchId, number>>();
   /** The start of the latest batch of each node. */
   readonly #beganMs = new Map<NodeId, number>();
-  /** The time that the last finished batch of each node took. */
-  readonly #lastMs = new Map<NodeId, number>();
+  /** The times that the last two finished batches of each node took, the newest first. */
+  readonly #lastMs = new Map<NodeId, readonly number[]>();
 
   /** Begins with idle disks. `timeoutMs` is the longest election timeout. */
   constructor(timeoutMs: number) {
@@ -41,7 +41,9 @@ export class StuckLeaders implements Rule {
   }
 
   onTold({ id, clock }: ObservableNode, { kind }: NodeInput): void {
-    if (kind === "persisted") this.#lastMs.set(id, clock.monotonicMs - this.#beganMs.get(id)!);
+    if (kind !== "persisted") return;
+    const [beforeMs = 0] = this.#lastMs.get(id) ?? [];
+    this.#lastMs.set(id, [clock.monotonicMs - this.#beganMs.get(id)!, beforeMs]);
   }
 
   onPersisted({ id }: ObservableNode, { ticket }: PersistBatch): void {
@@ -58,7 +60,8 @@ export class StuckLeaders implements Rule {
     // Maps keep the order of insertion: the first is the oldest.
     const [sinceMs = clock.monotonicMs] = this.#writing.get(id)?.values() ?? [];
     invariant(
-      clock.monotonicMs - sinceMs <= this.#limitMs + SLOWDOWN_MAX * (this.#lastMs.get(id) ?? 0),
+      clock.monotonicMs - sinceMs <=
+        this.#limitMs + SLOWDOWN_MAX * Math.max(...this.#lastMs.get(id) ?? [0]),
       "I41 a leader that cannot persist gives way",
       () => ({ id, to, term: message.term, stuckForMs: clock.monotonicMs - sinceMs }),
     );

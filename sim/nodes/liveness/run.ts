@@ -9,8 +9,8 @@
 // write of a real client with a slightly longer timeout. Watches advance, and a lock passes from
 // holder to holder.
 //
-// I88: Slowness does not cause endless elections. A leader in a core of equally slow disks keeps
-// its term.
+// I88: Slowness does not cause endless elections. A leader in a core of equally slow disks loses
+// at most one term, when they turn slow.
 //
 // I89: A node whose disk hangs is live but not ready, and `raftkv health` names it. That command
 // does not report a node of the core as stalled.
@@ -174,9 +174,9 @@ async function checkRequests(
   const { site, site: { world, store, plan, members } } = operator;
   const { core } = slowness;
   const first = { leader: site.leader!, term: store.term };
-  const mustStay = core.includes(first.leader) && plan.faults.includes("equal-disks");
+  const isAmongEquals = core.includes(first.leader) && plan.faults.includes("equal-disks");
   // Each member may lead once, and then step down in favour of one with a faster disk.
-  const newTermsMax = mustStay ? 0 : members.size;
+  const newTermsMax = isAmongEquals ? 1 : members.size;
   slowness.begin();
   for (;;) {
     const { leader, store: { term } } = site;
@@ -192,7 +192,7 @@ async function checkRequests(
     if (site.leader !== leader || store.term !== term) continue;
     if (failures.length > 0) world.fail("slowMajority", [...failures, site.describe()].join("\n"));
     if (term > first.term) world.hit("a slow majority elects a leader");
-    else if (first.leader.drive.syncMs > 800) {
+    if (leader && leader.drive.syncMs > 800) {
       world.hit("a leader keeps its term through syncs of over a second");
     }
     if (

@@ -50,14 +50,18 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     kind: "corrected wrong result",
-    reason: "A leader stepped down after a sync of a second, although no follower had stored its " +
-      "entry either. In today's copies the followers acknowledge it.",
+    reason:
+      "A leader on quick disks kept its term through a stall of 5 to 20 s, which ended leases. " +
+      "Today's copies expect it to step down sooner, or elect it on slow disks.",
     tests: {
-      "b1d75142:tests/core/raft/leader_test.ts": [
-        "a leader whose disk hangs steps down within an election timeout (E19, I41)",
-      ],
-      "b1d75142:tests/core/raft/scenarios_test.ts": [
-        "the scenario leader_disk_hangs.txt plays as written",
+      "7b6b5809:tests/core/raft/slow_disk_test.ts": [
+        "a leader gives way after an election timeout only to a whole quorum that is faster",
+        "equally slow disks depose no leader, nor does that of an only voter",
+        "followers are not faster because they began a batch earlier",
+        "a leader whose disk holds up all commits takes no commands, and ends its term later",
+        "a stall of half a minute ends the term, however slow the disk was before",
+        "a leader with a slow disk takes commands while its followers commit them",
+        "a transfer allows for the syncs of its target",
       ],
     },
   },

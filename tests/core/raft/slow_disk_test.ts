@@ -18,6 +18,22 @@ function leader(size = 3): RaftHarness {
   return store(harness);
 }
 
+/** A leader in term 2 whose vote and first entry have each taken this time. */
+function slowLeader(syncMs: number, size = 3): RaftHarness {
+  const harness = new RaftHarness({ term: 1, size });
+  while (harness.node.role === "follower") harness.wait(50);
+  for (const peer of peersOf(harness)) harness.receive(peer, preVote(2, true));
+  harness.wait(syncMs).syncOnce();
+  for (const peer of peersOf(harness)) harness.receive(peer, vote(2, true));
+  return store(pass(harness, syncMs)).sync();
+}
+
+/** Commits one batch in each of these times. */
+function commit(harness: RaftHarness, syncsMs: readonly number[]): RaftHarness {
+  for (const syncMs of syncsMs) store(pass(write(harness), syncMs)).sync();
+  return harness;
+}
+
 function peersOf({ node }: RaftHarness): readonly string[] {
   return node.configuration.voters.slice(1);
 }
@@ -52,23 +68,20 @@ function stepDownOf(harness: RaftHarness): readonly [number, string | null] {
 // [E-13]
 Deno.test("a leader gives way after an election timeout only to a whole quorum that is faster", () => {
   assertEquals(stepDownOf(store(write(leader(5)), ["n2", "n3", "n4"])), [1_000, "slow_disk"]);
-  assertEquals(stepDownOf(store(write(leader(5)), ["n2", "n3"])), [5_000, "stalled_disk"]);
+  assertEquals(stepDownOf(store(write(leader(5)), ["n2", "n3"])), [1_000, "stalled_disk"]);
 });
 
 // [E-13]
-Deno.test("equally slow disks depose no leader, nor does that of an only voter", () => {
+Deno.test("equally slow disks depose no leader that was elected on them", () => {
   for (const size of [1, 3]) {
-    const harness = leader(size);
-    for (const syncMs of [1_200, 1_200, 4_800, 1_200, 8_000, 15_000]) {
-      store(pass(write(harness), syncMs)).sync();
-    }
+    const harness = commit(slowLeader(1_500, size), [1_500, 6_000, 1_500, 0, 1_500]);
     assertEquals([harness.node.role, harness.node.stepDownReason], ["leader", null]);
   }
 });
 
 // [E-13]
 Deno.test("followers are not faster because they began a batch earlier", () => {
-  const harness = write(write(leader()));
+  const harness = write(write(slowLeader(1_200)));
   store(pass(harness, 1_200).syncOnce());
   assertEquals(pass(harness, 1_200).node.role, "leader");
 });
@@ -76,22 +89,31 @@ Deno.test("followers are not faster because they began a batch earlier", () => {
 // [E-20]
 Deno.test("a leader whose disk holds up all commits takes no commands, and ends its term later", () => {
   for (const size of [1, 3]) {
-    const harness = write(leader(size));
+    const harness = write(slowLeader(500, size));
     assertEquals(pass(harness, 950).node.isStalled, false);
     assertEquals(pass(harness, 50).node.isStalled, true);
-    assertEquals(stepDownOf(harness), [4_000, "stalled_disk"]);
+    assertEquals(stepDownOf(harness), [3_000, "stalled_disk"]);
   }
 });
 
 // [E-20]
-Deno.test("a stall of half a minute ends the term, however slow the disk was before", () => {
-  const harness = store(pass(write(leader()), 4_500)).sync();
-  assertEquals(stepDownOf(write(harness)), [20_000, "stalled_disk"]);
+Deno.test("a stall of quick disks ends the term after an election timeout, also after slow syncs", () => {
+  for (
+    const harness of [commit(leader(), [900, 900, 900]), commit(slowLeader(1_500), [0, 0, 900])]
+  ) {
+    assertEquals(stepDownOf(write(harness)), [1_000, "stalled_disk"]);
+  }
+});
+
+// [E-20]
+Deno.test("a stall of slow disks ends the term after 6.5 s, or after two of their usual batches", () => {
+  assertEquals(stepDownOf(write(commit(slowLeader(1_500), [6_000]))), [6_500, "stalled_disk"]);
+  assertEquals(stepDownOf(write(slowLeader(8_000))), [16_000, "stalled_disk"]);
 });
 
 // [E-20]
 Deno.test("a leader with a slow disk takes commands while its followers commit them", () => {
-  const harness = leader();
+  const harness = slowLeader(700);
   for (let count = 0; count < 6; count++) {
     pass(write(harness), 700);
     assertEquals([harness.node.role, harness.node.isStalled], ["leader", false]);
@@ -101,7 +123,7 @@ Deno.test("a leader with a slow disk takes commands while its followers commit t
 
 // [T-2]
 Deno.test("a transfer allows for the syncs of its target", () => {
-  const harness = write(store(pass(write(leader()), 1_200)).sync());
+  const harness = write(slowLeader(1_200));
   harness.node.transferLeadership("n2" as NodeId);
   store(pass(harness, 2_400).sync().quiet());
   assertEquals(harness.take().filter((line) => line.includes("timeout_now")).length, 1);

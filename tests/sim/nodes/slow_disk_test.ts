@@ -37,6 +37,13 @@ function setSyncs(machines: Iterable<Machine>, syncMs: number): void {
   for (const { drive } of machines) drive.syncMs = syncMs;
 }
 
+/** Lets every operation of all disks take this time, and waits for the election that follows. */
+async function turnSlow(operator: Operator, extraMs: number): Promise<void> {
+  const { members, leader } = operator.site;
+  for (const { drive } of members) drive.extraMs = extraMs;
+  await operator.curl(leader!, 60_000).put("slow", 1);
+}
+
 /** Returns the problems that `health` names, without their figures and without those of the site's settings. */
 async function problemsOf(operator: Operator): Promise<readonly string[]> {
   const findings = await runHealth(operator, operator.site.members);
@@ -64,37 +71,39 @@ function troublesOf({ run }: Machine): ReadonlySet<unknown> {
 }
 
 for (const joiners of [0, 2]) {
-  heavy.test(`syncs of 1.2 s fail no request and cause no election, with ${joiners} followers`, () =>
+  heavy.test(`syncs of 1.5 s cost one election and then fail no request, with ${joiners} followers`, () =>
     withThreeNodes(async ({ members, store }, { operator }) => {
       const { term } = store;
-      setSyncs(members, 1_200);
+      await turnSlow(operator, 1_500);
       const { failures } = await sendRequests(operator, {
         machines: [...members],
         durationMs: 20_000,
       });
-      assertEquals([failures, store.term], [[], term]);
+      assertEquals([failures, store.term], [[], term + 1]);
     }, { ...USUAL_SIZES, joiners }));
 
   // [E-20]
-  heavy.test(`a stall of all disks for 30 s ends no lease of 2 s, with ${joiners} followers`, () =>
-    withThreeNodes(async ({ members, leader, store }, { operator }) => {
-      const { term } = store;
+  heavy.test(`a stall of all disks for 30 s pauses leases on slow disks, with ${joiners} followers`, () =>
+    withThreeNodes(async (site, { operator }) => {
+      await turnSlow(operator, 1_200);
+      const { members, leader, store, store: { term } } = site;
       const curl = operator.curl(leader!, 10_000);
-      await curl.request("PUT", "/v1/kv/leased?ttl=2", { value: 1 });
+      await curl.request("PUT", "/v1/kv/leased?ttl=5", { value: 1 });
       setSyncs(members, Infinity);
       await sendRequests(operator, { machines: [...members], durationMs: 25_000 });
       setSyncs(members, 1);
+      for (const { drive } of members) drive.mend();
       await curl.put("after", 1);
       assertEquals([(await curl.get("leased"))?.value, store.term - term], [1, 1]);
       assert(troublesOf(leader!).has("stalled_disk"));
-    }, { joiners }));
+    }, { ...USUAL_SIZES, joiners }));
 }
 
 heavy.test("the leadership moves on request while all syncs take 1.2 s", () =>
   withThreeNodes(async (site, { operator }) => {
+    await turnSlow(operator, 1_200);
     const former = site.leader!;
     const [target] = followersOf(site);
-    setSyncs(site.members, 1_200);
     const requests = sendRequests(operator, { machines: [former], durationMs: 10_000 });
     await site.world.sleep(5_000);
     await operator.curl(former, 20_000).request("POST", "/cluster/leader", {

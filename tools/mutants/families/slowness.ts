@@ -28,8 +28,8 @@ export const SLOWNESS: readonly Mutant[] = [
     row: "own 352",
     bug: "a leader keeps its term through a stall of all disks",
     file: "core/raft/slow_disk.ts",
-    anchor: "Math.min(stallMs, STALL_MS_MAX)",
-    replacement: "Infinity",
+    anchor: "writingMs >= stallMs",
+    replacement: "false",
     killer: {
       harness: "test",
       file: "sim/nodes/slow_disk_test.ts",
