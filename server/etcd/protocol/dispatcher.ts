@@ -36,13 +36,17 @@ export type Implementation = (
   call: Call,
 ) => Promise<Message> & AsyncIterable<Message>;
 
+/** A call's use of the leader. A follower whose disk hangs misses revisions, but still forwards renewals. */
+type LeaderUse = "serve" | "forward";
+
 /** The calls of one node. */
 export class Dispatcher {
   readonly service: StoreService;
   readonly #options: DispatcherOptions;
   /** The calls whose signals are in use. */
-  readonly #signaled = new Set<OpenCall>();
-  #leaderlessSinceMs: number | null = null;
+  readonly #signaled = new Map<OpenCall, LeaderUse>();
+  /** The time since which the node has had no leader for each use. */
+  readonly #leaderlessSinceMs: Record<LeaderUse, number> = { serve: Infinity, forward: Infinity };
 
   constructor(options: DispatcherOptions) {
     this.service = options.service;
@@ -72,15 +76,16 @@ export class Dispatcher {
     const givenMs = timeoutMsOf(metadata.get("grpc-timeout"));
     const timeoutMs = givenMs === null ? null : timeLeftMs(givenMs, waitedMs);
     const requiresLeader = metadata.get("hasleader") === "true";
+    const use = name === "leaseKeepAlive" ? "forward" : "serve";
     if (this.service.isStopping) throw ETCD_ERRORS.stopped;
     if (requiresLeader && this.service.servingLeaderId === null) {
-      const isRefused = METHODS[name].kind === "unary" || this.#isLongWithoutLeader();
+      const isRefused = METHODS[name].kind === "unary" || this.#isLongWithoutLeader(use);
       if (isRefused) throw ETCD_ERRORS.noLeader;
     }
     return new OpenCall(
       { caller, connection, timeoutMs, requiresLeader },
       this.service.host.clock,
-      this.#onSignaled,
+      (call) => this.#onSignaled(call, use),
     );
   }
 
@@ -123,27 +128,35 @@ export class Dispatcher {
   /** Ends the calls that require a leader, if the node has long had none. Their clients try another node. */
   review(leaderId: string | null): void {
     const sinceMs = this.#leaderlessSinceMs;
-    this.#leaderlessSinceMs = leaderId === null ? sinceMs ?? this.service.host.clock.nowMs() : null;
-    if (!this.#isLongWithoutLeader()) return;
-    for (const call of this.#signaled) if (call.requiresLeader) call.end(ETCD_ERRORS.noLeader);
+    if (leaderId !== null) {
+      sinceMs.serve = sinceMs.forward = Infinity;
+      return;
+    }
+    const nowMs = this.service.host.clock.nowMs();
+    const mayForward = this.service.status().leaderId !== null;
+    sinceMs.serve = Math.min(sinceMs.serve, nowMs);
+    sinceMs.forward = mayForward ? Infinity : Math.min(sinceMs.forward, nowMs);
+    if (!this.#isLongWithoutLeader("serve")) return;
+    for (const [call, use] of this.#signaled) {
+      if (call.requiresLeader && this.#isLongWithoutLeader(use)) call.end(ETCD_ERRORS.noLeader);
+    }
   }
 
   /** Ends the calls that wait: the node begins to stop. */
   stop(): void {
-    for (const call of this.#signaled) call.end(ETCD_ERRORS.stopped);
+    for (const call of this.#signaled.keys()) call.end(ETCD_ERRORS.stopped);
   }
 
-  #isLongWithoutLeader(): boolean {
-    if (this.#leaderlessSinceMs === null) return false;
-    const leaderlessMs = this.service.host.clock.nowMs() - this.#leaderlessSinceMs;
+  #isLongWithoutLeader(use: LeaderUse): boolean {
+    const leaderlessMs = this.service.host.clock.nowMs() - this.#leaderlessSinceMs[use];
     return leaderlessMs >= 3 * this.#options.electionTimeoutMs;
   }
 
-  readonly #onSignaled = (call: OpenCall): void => {
-    this.#signaled.add(call);
+  #onSignaled(call: OpenCall, use: LeaderUse): void {
+    this.#signaled.set(call, use);
     call.signal.addEventListener("abort", () => this.#signaled.delete(call));
     if (this.service.isStopping) call.end(ETCD_ERRORS.stopped);
-  };
+  }
 }
 
 /** A call from its beginning to its end. Most never use their signal, and cost no timer. */

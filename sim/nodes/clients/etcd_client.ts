@@ -43,6 +43,7 @@ export interface EtcdResponse {
   readonly deleted: number;
   readonly events: readonly { readonly kv: KeyValue }[];
   readonly id: number;
+  readonly ttl: number;
   readonly key: Uint8Array;
   readonly succeeded: boolean;
   readonly responses: readonly { readonly responseRange: EtcdResponse }[];
@@ -77,6 +78,12 @@ export class EtcdClient implements StoreClient {
     const { id: lease } = await this.#call("leaseGrant", { ttl: 1 });
     const request = { key: bytesOf(key), value: bytesOf(`${value}`), lease };
     return (await this.#call("put", request)).header.revision;
+  }
+
+  /** Renews a lease on a new stream, and returns its time to live in seconds; 0 if it has ended. */
+  async renew(id: number, signal: AbortSignal): Promise<number> {
+    for await (const { ttl } of this.#stream("leaseKeepAlive", { id }, signal)) return ttl;
+    return 0;
   }
 
   /** Deletes a key. Returns the revision, or null if the key was not there. */

@@ -209,6 +209,26 @@ for (const role of ["follower", "leader"]) {
     }));
 }
 
+heavy.test("a follower whose disk hangs forwards the renewals of each interface", () =>
+  withThreeNodes(async (site, { operator }) => {
+    const sick = followersOf(site)[0]!;
+    const program = operator.programFor([sick.url]);
+    const held = await Promise.all(
+      (["HTTP", "WebSocket"] as const).map((transport) =>
+        connect(connectOptionsOf(program, transport)).lease({ ttl: 5 })
+      ),
+    );
+    sick.drive.extraMs = Infinity;
+    const curl = operator.curl(site.leader!);
+    const { lease } = await curl.request<{ lease: number }>("POST", "/v1/leases", { ttl: 5 });
+    const etcd = new EtcdClient(program, { requiresLeader: true });
+    for (let count = 0; count < 15; count++) {
+      await site.world.sleep(2_000);
+      assertEquals(await etcd.renew(lease, signal), 5);
+    }
+    assertEquals(held.map(({ signal }) => signal.aborted), [false, false]);
+  }));
+
 /** Starts calls that know one node. Returns how those have ended that have. */
 function startPinnedCalls(operator: Operator, machine: Machine): Record<string, string> {
   const { world } = operator.site;

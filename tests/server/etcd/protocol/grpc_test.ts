@@ -220,6 +220,29 @@ Deno.test("a call ends at its reset, its deadline, the lack of a leader, and a s
   assertEquals(await endOf(calls[2]!), "14 etcdserver: server stopped");
 });
 
+Deno.test("a hung disk ends no stream of renewals, and the lack of a leader does", async () => {
+  await using node = new ScriptedNode({ leaseKeepAlive });
+  const { grpc, dispatcher, service } = node;
+  const renew = () => grpc.open("leaseKeepAlive", { hasleader: "true" }).send({ id: 1 });
+  const turnsAt = (...timesMs: number[]) => {
+    for (const nowMs of timesMs) {
+      service.host = hostWithClock({ nowMs: () => nowMs });
+      dispatcher.review(null);
+    }
+  };
+  const stream = renew();
+  assert(await stream.next());
+  Object.defineProperty(service, "servingLeaderId", { value: null });
+  turnsAt(0, 3_000);
+  assert(await renew().next());
+  service.leaderId = null;
+  turnsAt(4_000, 6_999);
+  assert(await stream.send({ id: 1 }).next());
+  turnsAt(7_000);
+  assertEquals(await stream.status(), "14 etcdserver: no leader");
+  assertEquals(await renew().status(), "14 etcdserver: no leader");
+});
+
 Deno.test("an idle stream outlives the limits of requests, and half a message does not", async () => {
   await using node = new ScriptedNode({ leaseKeepAlive }, {
     requestMsMax: 40,
