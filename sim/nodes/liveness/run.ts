@@ -9,8 +9,8 @@
 // write of a real client with a slightly longer timeout. Watches advance, and a lock passes from
 // holder to holder.
 //
-// I88: Slowness does not cause endless elections. A leader in a core of equally slow disks loses
-// at most one term, when they turn slow.
+// I88: Slowness does not cause endless elections. A core of equally slow disks elects at most one
+// leader, when they turn slow. A split vote may take a further term.
 //
 // I89: A node whose disk hangs is live but not ready, and `raftkv health` names it. That command
 // does not report a node of the core as stalled.
@@ -173,10 +173,10 @@ async function checkRequests(
 ): Promise<number> {
   const { site, site: { world, store, plan, members } } = operator;
   const { core } = slowness;
-  const first = { leader: site.leader!, term: store.term };
+  const first = { leader: site.leader!, term: store.term, elections: store.elections };
   const isAmongEquals = core.includes(first.leader) && plan.faults.includes("equal-disks");
   // Each member may lead once, and then step down in favour of one with a faster disk.
-  const newTermsMax = isAmongEquals ? 1 : members.size;
+  const newTermsMax = members.size;
   slowness.begin();
   for (;;) {
     const { leader, store: { term } } = site;
@@ -186,7 +186,8 @@ async function checkRequests(
       programs.write(ROUND_MS),
     ]);
     const failures = outcomes.flatMap((each) => each.failures);
-    if (store.term > first.term + newTermsMax) {
+    const hasElectedTwice = store.elections > first.elections + 1;
+    if (store.term > first.term + newTermsMax || (isAmongEquals && hasElectedTwice)) {
       world.fail("steadyTerms", `The term was ${first.term}\n${site.describe()}`);
     }
     if (site.leader !== leader || store.term !== term) continue;

@@ -67,6 +67,11 @@ export class Store {
     this.configurations = new Configurations(first);
   }
 
+  /** The number of terms that have had a leader. */
+  get elections(): number {
+    return this.#leaders.size;
+  }
+
   /**
    * Whether the store expects a node with this id and URL to start on an empty data directory. A
    * voter's id must be unused. A learner must have its listed URL, and its id must be unused or not
