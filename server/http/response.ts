@@ -101,7 +101,8 @@ function addNodeHeaders(
   if (service.storeId !== null) headers["raftkv-store"] = service.storeId;
   headers["raftkv-members-index"] = `${service.membership().index}`;
   headers["raftkv-term"] = `${status.term}`;
-  if (status.leaderId !== null) headers["raftkv-leader"] = status.leaderId;
+  const leaderId = service.servingLeaderId;
+  if (leaderId !== null) headers["raftkv-leader"] = leaderId;
   const { consistency, stalenessMs, spans } = served ?? {};
   if (consistency !== undefined) headers["raftkv-consistency"] = consistency;
   headers["raftkv-revision"] = `${revision ?? status.revision}`;

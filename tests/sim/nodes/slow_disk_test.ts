@@ -209,6 +209,20 @@ for (const role of ["follower", "leader"]) {
     }));
 }
 
+heavy.test("watches do not go back and forth between two near nodes whose disks hang", () =>
+  withThreeNodes(async (site, { operator }) => {
+    const sick = followersOf(site).slice(0, 2);
+    const seen = await startRoamingWatches(operator, sick[0]!);
+    for (const machine of site.members) {
+      if (sick.includes(machine)) machine.drive.extraMs = Infinity;
+      else site.network.delaysMs.set(machine.address, 30);
+    }
+    await sendRequests(operator, { machines: [site.leader!], durationMs: 15_000 });
+    await operator.curl(site.leader!).put("last", 1);
+    await site.world.until(() => seen.size === 2, 30_000);
+    assertEquals(seen, new Set(["HTTP", "WebSocket"]));
+  }, { founders: 5, joiners: 0 }));
+
 heavy.test("a follower whose disk hangs forwards the renewals of each interface", () =>
   withThreeNodes(async (site, { operator }) => {
     const sick = followersOf(site)[0]!;
