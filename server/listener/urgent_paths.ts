@@ -6,9 +6,10 @@ export function isOpenProbe(path: string): boolean {
   return /^\/(?:livez|readyz)(?:\/[a-z_]+)?$/.test(path);
 }
 
-/** Whether a full port serves a path: it is a probe's, or the one that a joining node asks. */
+/** Whether a full port serves a path: probes, a joining node, `status` and `top` ask these. */
 export function mayUseReserve(path: string): boolean {
-  return isOpenProbe(path) || path === "/health" || path === "/cluster/members";
+  return isOpenProbe(path) ||
+    /^\/(?:health|metrics|cluster\/(?:members|status)|v1\/node\/clients)$/.test(path);
 }
 
 /** Whether a path is that of a probe or of the renewal of a lease. It may have its query. */

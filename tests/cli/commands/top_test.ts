@@ -1,6 +1,13 @@
 // `raftkv top`, against nodes in this process.
 
-import { assert, assertEquals, assertFalse, assertMatch, assertStringIncludes } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertFalse,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
 import { FAILURES, type TypeOf } from "@raftkv/core/api";
 import { issue } from "../../../cli/commands/certs/x509.ts";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
@@ -111,5 +118,27 @@ Deno.test("top lets no name control the terminal", async () => {
     const { stdout } = await raftkv([...line, ...flags], given);
     assert(stdout.includes(String.raw`"a\u001b[2J\n\u009b\u202eb"`), stdout);
     assertFalse(["\x1b", "\x9b", "\u202e"].some((control) => stdout.includes(control)));
+  }
+});
+
+Deno.test("top, status and the metrics pass a full port, with their usual permissions", async () => {
+  await using site = new InProcessCluster();
+  const node = await site.start({ ...site.closed, "connections-max": "1" });
+  const { url } = node;
+  await until("the node to be ready", () => node.service.storeId !== null);
+  await using socket = await connect(url);
+  resultOf(await socket.ask({ op: "authenticate", token: site.root }));
+  await assertRejects(() => fetch(`${url}/v1/kv/a`));
+  const env = { RAFTKV_ENDPOINTS: url, RAFTKV_TOKEN: site.root };
+  assertStringIncludes((await raftkv(["top"], { env })).stdout, "root");
+  assertStringIncludes((await raftkv(["status"], { env })).stdout, "leader");
+  const statusOf = async (path: string, headers: HeadersInit) => {
+    const response = await fetch(url + path, { headers });
+    await response.text();
+    return response.status;
+  };
+  for (const path of ["/metrics", "/cluster/status", "/v1/node/clients"]) {
+    assertEquals(await statusOf(path, { authorization: `Bearer ${site.root}` }), 200);
+    assertEquals(await statusOf(path, {}), 401);
   }
 });
