@@ -74,3 +74,4 @@ export { READ_RANGE_OUTPUT } from "./kv_connect/messages.ts";
 export { AuthTable } from "./kv/auth/auth_table.ts";
 export { finishSteps, STEP_WORK, type Steps, workOfBytes } from "./steps.ts";
 export { type PagedRangeResult, pagingReader } from "./kv/etcd/paged_range.ts";
+export { FORWARDED_REQUESTS_MAX } from "./replica/forwarding_queue.ts";

@@ -44,16 +44,10 @@ export class Scheduler {
   /** The time at which the running slice spends the budget. */
   #endMs = -Infinity;
   #extraMs = 0;
-  #sliceEndedMs = -Infinity;
 
   /** Creates a scheduler without work. */
   constructor(loop: EventLoop) {
     this.#loop = loop;
-  }
-
-  /** The time since which the thread has had no backlog; infinite while it has one. */
-  get idleSinceMs(): number {
-    return this.#isRunning ? Infinity : this.#sliceEndedMs;
   }
 
   /** Whether long work must pause before it goes on. Outside a slice it must. */
@@ -103,8 +97,7 @@ export class Scheduler {
   }
 
   readonly #endSlice = (): void => {
-    this.#sliceEndedMs = this.#loop.nowMs();
-    this.#leftMs = this.#endMs - this.#sliceEndedMs;
+    this.#leftMs = this.#endMs - this.#loop.nowMs();
     this.#endMs = -Infinity;
     if (this.#leftMs <= 0) {
       const overdrawnMs = Math.max(0, -this.#leftMs - this.#extraMs);

@@ -70,7 +70,7 @@ interface QueueOptions<Body> extends Omit<ForwardingOptions<unknown>, "ids"> {
 }
 
 /** Maximum number of requests in a queue. */
-const REQUESTS_MAX = 10_000;
+export const FORWARDED_REQUESTS_MAX = 10_000;
 
 /** Maximum size of their bodies. A leader accepts as many uncommitted bytes. */
 const BYTES_MAX = 64 * 1024 * 1024;
@@ -115,7 +115,7 @@ export class ForwardingQueue<Body> {
   /** Adds a request, or fails it if the queue is full. */
   add(origin: Origin, body: Body): void {
     const sizeBytes = this.#options.sizeOf(body);
-    const isFull = this.count >= REQUESTS_MAX || this.#bytes + sizeBytes > BYTES_MAX;
+    const isFull = this.count >= FORWARDED_REQUESTS_MAX || this.#bytes + sizeBytes > BYTES_MAX;
     // The others may wait for the memory that a command of this node frees.
     if (isFull && origin.kind !== "own") return this.fail(origin, "overloaded");
     this.#bytes += sizeBytes;

@@ -23,12 +23,6 @@ import type { Clock, Timer } from "../host/host.ts";
 import { ResponseWindows } from "./response_windows.ts";
 import { Semaphore } from "./semaphore.ts";
 
-/** A request up to this size takes no budget, and is parsed at once. A head may be as large. */
-export const SMALL_REQUEST_BYTES = 16_384;
-
-/** A connection reads this much of a request without a reservation. */
-export const UNRESERVED_BYTES = 65_536;
-
 /** The longest time for which a large body that has arrived waits for the budget. */
 export const HOLD_WAIT_MS_MAX = 10_000;
 

@@ -1,4 +1,4 @@
-// Admission: what waits for what.
+// Admission control: what waits for what.
 //
 // A node has one thread and bounded memory, and its clients send and read at any speed. Neither large
 // requests nor very many small ones must exhaust the memory, hold up other clients, or delay heartbeats
@@ -8,16 +8,17 @@
 //
 //   What waits                 In                 For
 //   1. the rest of a request   ByteBudget         half of the budget to be free; it waits at its client
-//   2. a handshake, a request  Intake             the thread, if very many have arrived together
+//   2. a handshake, a request  Admission          the thread, if very many have arrived together
 //      or a socket's bytes
 //      a request in memory     ByteBudget         earlier requests to end
-//   3. a write                 WriteQueue         earlier writes of its kind to be applied
+//   3. a write                 WriteQueue         earlier writes of its class to be applied
 //      a read                  Pacer              its slice of the thread
 //   4. a response to a read    ResponseWindows    a window, if very many responses are being sent
 //   5. the next piece          PacedPieces        its own client to take the last piece
 //
 // The messages of peers, forwarded writes among them, wait nowhere here. Once they are read, probes and
-// renewals wait only for their own kind. All else takes turns, by token and then by connection (turns.ts).
+// renewals wait only for their own kind. Rows 2 and 3 use fair queueing, by token and then by connection.
+// limits.ts has their limits, and deadline.ts says how long a request may wait in them.
 //
 // A *window* is the memory for one *piece* of a response. A *pin* keeps old data alive: a view of
 // the store, or the previous values of a write. byte_budget.ts and response_windows.ts list the
@@ -43,26 +44,14 @@
 // All parts use the same verbs. `acquire` waits, `maybeAcquire` and `maybeTake` give up instead,
 // `take` overdraws, and `release` gives back.
 
-export {
-  ByteBudget,
-  HOLD_WAIT_MS_MAX,
-  type Reservation,
-  SMALL_REQUEST_BYTES,
-  UNRESERVED_BYTES,
-} from "./byte_budget.ts";
-export { EntryLimit } from "./entry_limit.ts";
-export { Intake, REQUESTS_IN_A_ROUND, timeLeftMs } from "./intake.ts";
-export { Pace } from "./pace.ts";
+export { Admission, type Admit } from "./admission.ts";
+export { ByteBudget, HOLD_WAIT_MS_MAX, type Reservation } from "./byte_budget.ts";
+export { isTooLate, type Wait } from "./deadline.ts";
+export { ownerOf } from "./fair_queue.ts";
+export { SMALL_REQUEST_BYTES, UNRESERVED_BYTES } from "./limits.ts";
 export { PacedPieces, type Pieces, piecesOfText } from "./paced_pieces.ts";
 export { Pacer } from "./pacer.ts";
 export { type Pin, viewPin } from "./pins.ts";
 export { type ResponseWindow, WINDOW_BYTES, type WindowRequest } from "./response_windows.ts";
 export { Semaphore } from "./semaphore.ts";
-export {
-  ABANDONED_MS,
-  type OnEnd,
-  type Pipeline,
-  PROPOSED_COST_MAX,
-  type QueuedWrite,
-  WriteQueue,
-} from "./write_queue.ts";
+export { type Pipeline, type QueuedWrite, WriteQueue } from "./write_queue.ts";

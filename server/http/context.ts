@@ -14,6 +14,8 @@ export interface ApiRequest<Service = StoreService> extends RequestTarget, Servi
   readonly caller: Caller;
   /** Empty until `withBody` has run, and valid until the response: a handler copies what it keeps. */
   body: Uint8Array;
+  /** Settles when a body that takes several slices is parsed. */
+  parsing?: Promise<unknown>;
 }
 
 /** The variables of the API. It shares their names with the app that mounts it, so it takes only one. */

@@ -41,7 +41,7 @@ import { patternOf } from "./operation_routes.ts";
 import { parseQuery } from "./query.ts";
 import { acceptsType, replyBytes, replyFailure } from "./response.ts";
 import { bodyInPieces, replyWhole, throwAsOverloaded, wholeRequest } from "./large_response.ts";
-import { timeLeftMs, WINDOW_BYTES } from "../flow/mod.ts";
+import { WINDOW_BYTES } from "../flow/mod.ts";
 
 /** The databases of Deno KV on one node. */
 export interface DenoKvOptions {
@@ -119,8 +119,7 @@ function callReader(node: DatabaseNode): (c: ApiContext) => DatabaseCall {
     // `fetch` in Deno has the same agent, but names a language.
     const isDenoClient = c.req.header("user-agent")?.startsWith("Deno/") === true &&
       c.req.header("accept-language") === undefined;
-    const { source: connection, waitedMs = 0 } = messageOf(c.req.raw) ?? {};
-    timeoutMs = timeLeftMs(timeoutMs, waitedMs);
+    const connection = messageOf(c.req.raw)?.source;
     return { node, database, caller, connection, timeoutMs, isDenoClient };
   };
 }

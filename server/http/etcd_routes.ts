@@ -103,7 +103,7 @@ async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): P
   try {
     const request = method.kind === "bidirectional"
       ? requestsOf(method, { text, call, dispatcher })
-      : await requestOf(method, text, dispatcher);
+      : await (c.get("raftkv").parsing = requestOf(method, text, dispatcher));
     if (method.kind === "unary") {
       return replyMessage(c, await implementation(request, call), { method, call });
     }

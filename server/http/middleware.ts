@@ -131,16 +131,38 @@ export function withBody<Service extends ServingNode>(
 ): ApiHandler<Service> {
   return (c) => {
     const request = c.get("raftkv");
-    const body = messageOf(c.req.raw)?.body;
+    const { body, decoding } = messageOf(c.req.raw) ?? {};
     if (body === undefined) return receiveStream(c, () => handler(c));
     request.body = body;
-    if (body.length <= SMALL_REQUEST_BYTES) return handler(c);
-    return request.service.budget.hold(body.length, async () => {
-      await requireToken(request.service, request.caller);
-      await request.service.host.scheduler.pause();
-      return handler(c);
-    });
+    if (body.length <= SMALL_REQUEST_BYTES && decoding?.free !== 0) return handler(c);
+    return handleInTurn(c, () => handler(c));
   };
+}
+
+/** Handles a request after the earlier writes of its connection, and holds later ones until it is parsed. */
+async function handleInTurn(
+  c: ClusterContext,
+  handle: () => Promise<Response>,
+): Promise<Response> {
+  const request = c.get("raftkv");
+  const { service, caller, body } = request;
+  const parsed = Promise.withResolvers<unknown>();
+  const decoding = messageOf(c.req.raw)?.decoding;
+  const turn = decoding?.acquire();
+  void Promise.allSettled([turn, parsed.promise]).then(() => decoding?.release());
+  const isLarge = body.length > SMALL_REQUEST_BYTES;
+  try {
+    return await service.budget.hold(isLarge ? body.length : 0, async () => {
+      if (isLarge) await requireToken(service, caller);
+      await turn;
+      if (isLarge) await service.host.scheduler.pause();
+      const responding = handle();
+      parsed.resolve(request.parsing);
+      return responding;
+    });
+  } finally {
+    parsed.resolve(null);
+  }
 }
 
 /**

@@ -37,7 +37,8 @@ export function requestFields(
   const complete = () => addBodyFields(fields, input.result, schema);
   if (parseSlice(input, schema)) return complete();
   const { scheduler } = service.host;
-  return runSteps(parseRest(input, schema), { scheduler, hasBegun: true }).then(complete);
+  const rest = runSteps(parseRest(input, schema), { scheduler, hasBegun: true }).then(complete);
+  return c.get("raftkv").parsing = rest;
 }
 
 /**

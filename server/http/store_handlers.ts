@@ -32,7 +32,7 @@ import {
 import { messageOf } from "./adapter.ts";
 import { acceptsType, reply, replyBytes, replyEmpty, type ReplyOptions } from "./response.ts";
 import { bodyInPieces, replyWhole, throwAsOverloaded, wholeRequest } from "./large_response.ts";
-import { type Pieces, piecesOfText, timeLeftMs, WINDOW_BYTES } from "../flow/mod.ts";
+import { type Pieces, piecesOfText, WINDOW_BYTES } from "../flow/mod.ts";
 import { getDocumentParts, getParts } from "../json/kv_json.ts";
 import { joinParts } from "../listener/joined_parts.ts";
 
@@ -50,10 +50,7 @@ export const operationHandler: RouteHandler = async (c, route) => {
   } catch (error) {
     throw route.name === "put" ? withFormOfPut(error) : error;
   }
-  if (call.kind === "propose") {
-    const { source: connection, waitedMs = 0 } = messageOf(c.req.raw) ?? {};
-    call = { ...call, connection, timeoutMs: timeLeftMs(call.timeoutMs, waitedMs) };
-  }
+  if (call.kind === "propose") call = { ...call, connection: messageOf(c.req.raw)?.source };
   const executed = await execute(service, call, caller);
   // A write has taken effect, so that its response can neither wait nor be refused.
   if (call.kind !== "read" || typeof executed.result.json === "string") {

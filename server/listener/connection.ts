@@ -4,7 +4,7 @@ import type { ListenerLimits } from "../config/connection_limits.ts";
 import type { GrpcHandler } from "./grpc.ts";
 import type { HttpHandler } from "./message.ts";
 import { BUDGET_BYTES_MAX } from "../config/memory_limits.ts";
-import type { ByteBudget } from "../flow/mod.ts";
+import type { Admit, ByteBudget } from "../flow/mod.ts";
 import { repeat } from "../host/clock.ts";
 import type { ByteStream, Clock, Host, Timer } from "../host/host.ts";
 
@@ -32,13 +32,6 @@ export interface CoarseClock {
   readonly dateText: string;
 }
 
-/** A request that has arrived, as far as its turn depends on it. */
-export interface Arrival {
-  /** Whether it is a probe or a renewal that may overtake other requests. */
-  readonly isUrgent: boolean;
-  readonly headers: ReadonlyMap<string, string>;
-}
-
 /** Dependencies of a connection. */
 export interface ConnectionOptions {
   readonly host: Host;
@@ -47,8 +40,7 @@ export interface ConnectionOptions {
   readonly handleGrpc?: GrpcHandler | undefined;
   readonly limits: ListenerLimits;
   readonly clock: CoarseClock;
-  /** Returns null if a request may begin at once, and else a promise for the time that it has waited. */
-  readonly turnOf?: (arrival: Arrival) => Promise<number> | null;
+  readonly admit: Admit;
   /** Counts bytes of bodies that have arrived. */
   readonly onReceived?: (sizeBytes: number) => void;
   /** The budget in which large requests wait for room. Without it, they are read at once. */

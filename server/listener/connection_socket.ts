@@ -16,8 +16,6 @@ export class ConnectionSocket extends Duplex implements Connection {
   deadlineMs = Infinity;
   readonly #stream: ByteStream;
   #options: Omit<ConnectionOptions, "handle"> | null = null;
-  /** The bytes since the last message or pause. */
-  #unpausedBytes = 0;
   #reservation: Reservation | undefined;
   /** The readers keep parts of what they get, and each would keep a whole slab alive. */
   readonly #buffer = new ReadBuffer((bytes) => Buffer.from(bytes));
@@ -38,7 +36,7 @@ export class ConnectionSocket extends Duplex implements Connection {
   onMessage(): void {
     this.#reservation?.end();
     this.#reservation = undefined;
-    this.heldBytes = this.#unpausedBytes = 0;
+    this.heldBytes = 0;
     this.deadlineMs = Infinity;
   }
 
@@ -70,22 +68,18 @@ export class ConnectionSocket extends Duplex implements Connection {
     this.#stream.read(this.#buffer.space).then((sizeBytes) => {
       if (sizeBytes === null) return this.push(null);
       const bytes = this.#buffer.take(sizeBytes);
-      if (!this.#countReceived(sizeBytes)) return this.push(bytes);
-      return this.#options!.host.scheduler.pause().then(() => this.push(bytes));
+      this.#countReceived(sizeBytes);
+      this.push(bytes);
     }).catch((error: Error) => this.destroy(error));
   }
 
-  /** Returns whether the bytes must wait for a slice of the scheduler. */
-  #countReceived(sizeBytes: number): boolean {
-    if (this.#options === null) return false;
+  #countReceived(sizeBytes: number): void {
+    if (this.#options === null) return;
     const { clock, limits, onReceived } = this.#options;
     if ((this.heldBytes += sizeBytes) > SMALL_BYTES) {
       this.deadlineMs = Math.min(this.deadlineMs, clock.nowMs + limits.requestMsMax);
       onReceived?.(sizeBytes);
     }
-    const mustPause = this.#unpausedBytes > SMALL_BYTES;
-    this.#unpausedBytes = (mustPause ? 0 : this.#unpausedBytes) + sizeBytes;
-    return mustPause;
   }
 
   override _write(bytes: Uint8Array, _encoding: string, onDone: Done): void {

@@ -49,6 +49,14 @@ export interface GrpcStream extends Client {
   readonly failure: GrpcError | null;
   /** Called when the stream has ended, for whatever reason. */
   onEnded: ((reason: GrpcError) => void) | null;
+  /** Resolves when the earlier writes of the connection are decoded; null unless it waits behind them. */
+  readonly turnToDecode: Promise<void> | null;
+
+  /** Puts the call behind the earlier writes of its connection, as soon as its request has arrived whole. */
+  keepOrder(): void;
+
+  /** Lets the next write of the connection be decoded. The end of the call does that, too. */
+  onDecoded(): void;
 
   /**
    * Returns the next message, or null after the last. The client may send only a little ahead.

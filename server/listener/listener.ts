@@ -9,8 +9,8 @@
 // So the listener reads the bytes itself. A connection passes these stages:
 //
 // 1. It is accepted if the limits allow one more. Otherwise it displaces the connection that has
-//    waited longest for a request. If none waits, it enters the reserve for peers and probes
-//    (port_reserve.ts).
+//    waited longest for a request. If none waits, it enters the reserve for peers, probes and
+//    operators (port_reserve.ts).
 // 2. If the node has a certificate, the first byte tells whether a TLS handshake follows
 //    (tls_server.ts).
 // 3. A strict parser reads HTTP/1.1 (http1/). In tests/server/listener, http1_rules_test.ts names
@@ -24,8 +24,8 @@
 //   deadlines, and bounds the bytes of unfinished requests and unread responses.
 // - The clock of the deadlines stands still while the process is paused, which is no fault of a
 //   client.
-// - Only so many handshakes, reads and requests go on at once (../flow/intake.ts).
-//   Probes and renewals have a number of their own, and the messages of peers are not counted.
+// - All work of a client passes admission control (../flow/admission.ts). The messages of peers
+//   do not.
 // - A node with a data directory keeps some file descriptors free of connections.
 // - A client that lacks the required TLS or certificate reaches only `/livez` and `/readyz`.
 // - An error of `accept` or of one connection never ends the listener.
@@ -33,13 +33,7 @@
 import type { Duplex } from "node:stream";
 import { Reminder } from "@raftkv/core/reminder/internal";
 import { isOutOfFiles } from "@raftkv/storage";
-import {
-  type Arrival,
-  type Connection,
-  type ConnectionOptions,
-  Connections,
-  end,
-} from "./connection.ts";
+import { type Connection, type ConnectionOptions, Connections, end } from "./connection.ts";
 import { ConnectionSocket } from "./connection_socket.ts";
 import { Http1Connection } from "./http1/connection.ts";
 import { Http2Connection } from "./http2/connection.ts";
@@ -51,10 +45,10 @@ import { type Client, failureResponse, type HttpHandler, type HttpRequest } from
 import type { ClientConnection } from "../monitor/client_monitor.ts";
 import { type Accepted, TlsServer } from "./tls_server.ts";
 import { TlsStream } from "./tls_stream.ts";
-import { READS_IN_A_ROUND, READS_IN_A_SLICE, TurnTakingStream } from "./turn_taking_stream.ts";
+import { AdmittedStream } from "./admitted_stream.ts";
 import { upgradeFailure } from "./websocket_upgrade.ts";
 import type { ByteStream, IncomingConnection, Port } from "../host/host.ts";
-import { Intake, REQUESTS_IN_A_ROUND } from "../flow/mod.ts";
+import { Admission, type Admit } from "../flow/mod.ts";
 import { OpenFiles } from "./open_files.ts";
 import { PortReserve, RESERVE_CONNECTIONS } from "./port_reserve.ts";
 import { isOpenProbe, mayUseReserve } from "./urgent_paths.ts";
@@ -84,9 +78,7 @@ class PortListener implements NodeListener {
   readonly #reserve: PortReserve;
   /** The connections that have sent no request yet. */
   readonly #newcomers = new WeakMap<Connection, Admitted>();
-  readonly #reads: Intake;
-  readonly #requests: Intake;
-  readonly #urgentRequests: Intake;
+  readonly #admission: Admission;
   readonly #refusals = new Reminder();
   #isClosing = false;
 
@@ -95,9 +87,7 @@ class PortListener implements NodeListener {
     this.#tls = credentials?.tlsMode ? new TlsServer(credentials, host) : null;
     this.#files = dataDirectory === null ? null : new OpenFiles(host.resources, dataDirectory);
     this.#reserve = new PortReserve(host.clock);
-    this.#reads = new Intake(host, READS_IN_A_ROUND, READS_IN_A_SLICE);
-    this.#requests = new Intake(host, REQUESTS_IN_A_ROUND);
-    this.#urgentRequests = new Intake(host, REQUESTS_IN_A_ROUND);
+    this.#admission = new Admission(host);
     this.#options = options;
     this.#port = host.network.listen(options.address);
     this.host = this.#port.address.host;
@@ -120,9 +110,7 @@ class PortListener implements NodeListener {
     this.#port.close();
     await this.#accepting;
     await this.#connections.close(this.#options.limits.closeMsMax);
-    for (const part of [this.#reads, this.#requests, this.#urgentRequests, this.#tls]) {
-      part?.close();
-    }
+    this.#admission.close();
     this.#webSockets.close();
   }
 
@@ -130,7 +118,14 @@ class PortListener implements NodeListener {
     while (!this.#isClosing) {
       try {
         const { stream, remoteAddress } = await this.#port.accept();
-        const incoming = { stream: new TurnTakingStream(stream, this.#reads), remoteAddress };
+        const source = { address: remoteAddress, credential: "" };
+        const admit = (cost: number) => this.#admission.admit(source, cost);
+        const incoming = {
+          stream: new AdmittedStream(stream, admit),
+          remoteAddress,
+          source,
+          admit,
+        };
         if (this.#hasRoom() || this.#maybeMakeRoom()) void this.#open(incoming, false);
         else if (this.#maybeAdmitToReserve(incoming)) void this.#open(incoming, true);
         else incoming.stream.close();
@@ -210,7 +205,10 @@ class PortListener implements NodeListener {
     this.#newcomers.set(waiting, admitted);
     try {
       // A client of gRPC takes a node with which it has agreed on HTTP/2 for one that serves it.
-      return await tls.accept(incoming, { offersHttp2: !isInReserve });
+      return await tls.accept(incoming.stream, {
+        offersHttp2: !isInReserve,
+        admit: incoming.admit,
+      });
     } finally {
       this.#connections.delete(waiting);
     }
@@ -218,9 +216,8 @@ class PortListener implements NodeListener {
 
   async #serve(admitted: Admitted, accepted: Accepted): Promise<void> {
     const { host, limits, budget } = this.#options;
-    const { stream: raw, remoteAddress: address } = admitted.incoming;
+    const { stream: raw, remoteAddress: address, source, admit } = admitted.incoming;
     const { stream, isSecure, commonName = null, clientFailure, peerFailure } = accepted;
-    const source = { address, credential: "" };
     const identified = <Request extends Client>(request: Request): Request => {
       request.address = address;
       request.isSecure = isSecure;
@@ -230,7 +227,6 @@ class PortListener implements NodeListener {
     };
     const handle: HttpHandler = (request) => {
       this.#newcomers.delete(connection);
-      raw.client = source;
       if (admitted.isInReserve) {
         if (!mayUseReserve(request.path)) throw NO_ROOM;
         connection.close();
@@ -247,7 +243,7 @@ class PortListener implements NodeListener {
       limits,
       budget,
       onReceived,
-      turnOf: (arrival: Arrival) => this.#turnOf(arrival, source),
+      admit,
       clock: this.#connections,
     };
     const connection = new Http1Connection(stream, options);
@@ -259,7 +255,7 @@ class PortListener implements NodeListener {
       const request = await connection.serve();
       const isPeer = request?.protocol === "websocket" && request.path === PEER_PATH;
       if (request === null || (admitted.isInReserve && !isPeer)) return;
-      raw.client = isPeer ? null : source;
+      raw.isPeer = isPeer;
       if (request.protocol === "h2") {
         const http2 = new Http2Connection(stream, options);
         this.#connections.add(http2);
@@ -292,14 +288,6 @@ class PortListener implements NodeListener {
     if (handleGrpc === undefined) return undefined;
     if (clientFailure === null) return (call) => handleGrpc(identified(call));
     return (call) => refuseCall(call, new GrpcError(STATUS.unauthenticated, clientFailure.message));
-  }
-
-  #turnOf({ headers, isUrgent }: Arrival, source: ClientConnection): Promise<number> | null {
-    const intake = isUrgent ? this.#urgentRequests : this.#requests;
-    if (intake.maybeTake()) return null;
-    // The token is not checked yet. A wrong one gets a turn to be refused in.
-    const owner = headers.get("authorization") ?? headers.get("token") ?? source.address;
-    return intake.acquire(owner, source);
   }
 
   #acceptClient({ request, stream, received }: Upgrade, options: ConnectionOptions): void {
@@ -338,13 +326,15 @@ class PortListener implements NodeListener {
 
 /** A connection that the port has accepted. */
 interface Incoming extends IncomingConnection {
-  readonly stream: TurnTakingStream;
+  readonly stream: AdmittedStream;
+  readonly source: ClientConnection;
+  readonly admit: Admit;
 }
 
 /** A connection that the port has admitted. */
 interface Admitted {
   readonly incoming: Incoming;
-  /** Whether it is closed unless it proves to be a peer's or a probe. */
+  /** Whether it is closed unless it proves to be a peer's, a probe or an operator's. */
   isInReserve: boolean;
 }
 

@@ -2,6 +2,7 @@
 
 import { LIMITS } from "@raftkv/core";
 import { type ApiError, FAILURES } from "@raftkv/core/api";
+import type { Semaphore, Wait } from "../flow/mod.ts";
 import { failureBody, ReplayedFailure } from "../service/calls/error_response.ts";
 
 /** The client of a request, as its connection shows it. */
@@ -16,8 +17,8 @@ export interface Client {
   readonly connection?: object;
   /** The record of that connection, in which a node notes whose requests it carries. */
   source?: { readonly address: string; credential: string };
-  /** The time for which the request has waited for its turn, if it has. */
-  waitedMs?: number;
+  /** The wait of a gRPC call for its handler. The time of any other request begins with its handler. */
+  readonly waited?: Wait | undefined;
 }
 
 /** A request with its whole body. */
@@ -34,6 +35,8 @@ export interface HttpRequest extends Client {
   readonly body: Uint8Array;
   /** The error of a request that cannot be handled; null if it can. */
   readonly failure: ApiError | null;
+  /** Lets one write of its connection be decoded at a time, if that serves many requests at a time. */
+  readonly decoding?: Semaphore | undefined;
   /**
    * Sends a head before the response, and waits until the client has it. Of the response, only the body is
    * sent then. Only HTTP/2 can tell what a client has.

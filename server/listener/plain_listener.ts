@@ -21,7 +21,8 @@ export {
   urlOfAddress,
 } from "../config/listen_address.ts";
 export type { Client, HttpHandler, HttpRequest, HttpResponse } from "./message.ts";
-export { type Reservation, SMALL_REQUEST_BYTES } from "../flow/byte_budget.ts";
+export type { Reservation } from "../flow/byte_budget.ts";
+export { SMALL_REQUEST_BYTES } from "../flow/limits.ts";
 export type { Listener };
 
 /** The bytes of the large requests that a program works on. */

@@ -6,10 +6,11 @@ import { peerChainOf, type Shown } from "@raftkv/transport/internal";
 import type { Credentials } from "../auth/credentials.ts";
 import { type CertifiedConnection, TrustedConnections } from "../auth/trusted_connections.ts";
 import type { Certificates } from "../config/credential_files.ts";
-import { Intake } from "../flow/mod.ts";
+import { HANDSHAKE_COST } from "../flow/limits.ts";
+import type { Admit } from "../flow/mod.ts";
 import { serverOptionsOf } from "./tls_options.ts";
 import { HANDSHAKE_RECORD, TlsStream } from "./tls_stream.ts";
-import type { ByteStream, Host, IncomingConnection } from "../host/host.ts";
+import type { ByteStream, Host } from "../host/host.ts";
 
 /** A connection after its handshake, if it has one. */
 export interface Accepted {
@@ -29,17 +30,10 @@ export interface Accepted {
 export class TlsServer {
   readonly #credentials: Credentials;
   readonly #clients: TrustedConnections;
-  readonly #handshakes: Intake;
 
   constructor(credentials: Credentials, host: Host) {
     this.#clients = new TrustedConnections(credentials, host);
     this.#credentials = credentials;
-    this.#handshakes = new Intake(host, HANDSHAKES_IN_A_ROUND);
-  }
-
-  /** Ends the waits for a turn. The connections must have been closed. */
-  close(): void {
-    this.#handshakes.close();
   }
 
   /**
@@ -50,8 +44,8 @@ export class TlsServer {
    * @throws {Error} if the connection ends or the handshake fails
    */
   async accept(
-    { stream: raw, remoteAddress }: IncomingConnection,
-    { offersHttp2 }: { readonly offersHttp2: boolean },
+    raw: ByteStream,
+    { offersHttp2, admit }: { readonly offersHttp2: boolean; readonly admit: Admit },
   ): Promise<Accepted> {
     const { requiresTls, tlsMode } = this.#credentials;
     const first = await readByte(raw);
@@ -60,7 +54,7 @@ export class TlsServer {
       const stream = withFirstByte(raw, first);
       return { stream, isSecure: false, clientFailure: failure, peerFailure: () => failure };
     }
-    await this.#handshakes.acquire(remoteAddress);
+    await admit(HANDSHAKE_COST);
     // A connection that has ended during its wait fails here, and costs no handshake.
     const second = await readByte(raw);
     const stream = new TlsStream(raw);
@@ -107,9 +101,6 @@ export class TlsServer {
     return this.#credentials.tlsMode === "mutual" ? [full] : [full, serverOptionsOf(certificates)];
   }
 }
-
-/** The handshakes that begin at once in a round. Each takes about a millisecond. */
-const HANDSHAKES_IN_A_ROUND = 8;
 
 /** A session that cannot be declined is resumed where clients need no certificate. */
 const RESUMED_ADVICE =

@@ -33,8 +33,6 @@ export class Monitor implements RequestLog {
   readonly sampler: Sampler = new Sampler(this);
   /** The time of the monotonic clock at which the node last applied an entry; null before the first. */
   appliedAtMs: number | null = null;
-  /** The time that the disk takes for a sync, without the time that a busy thread takes to notice. */
-  diskSyncMs = 0;
   leaderChanges = 0;
   failedProposals = 0;
   streamedWatches = 0;

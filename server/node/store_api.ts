@@ -29,7 +29,7 @@ import { OwnQuota } from "./own_quota.ts";
 export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<ReplicatedStore> {
   const { config, machine, monitor, replica, nodeGauges: node, onEvent } = options;
   const service = new ReplicatedStore(options);
-  const { version, entryLimit, renewals, writeQueue, events } = service;
+  const { version, renewals, writeQueue, events } = service;
   const authTasks = new AuthTasks(service, version, options);
   const quota = new OwnQuota(service, options);
   const admin = new StoreAdmin(service, options);
@@ -66,7 +66,6 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
       { drain: () => atomicWrites.drain() },
       { review: () => etcd.review(service.servingLeaderId), stop: () => etcd.stop() },
       { onTurn: () => version.onTurn(), stop: () => version.stop() },
-      { onTurn: (nowMs) => entryLimit.onTurn(nowMs) },
       { drain: drainWrites, stop: () => renewals.stopHolding() },
       { onTurn: () => writeQueue.advance(), stop: () => writeQueue.stop() },
       { onTurn: () => events.onTurn(), stop: () => events.stop() },

@@ -20,7 +20,7 @@ import { AuditLog } from "../auth/audit_log.ts";
 import { Guard } from "../auth/guard.ts";
 import { majorityDateMs } from "../auth/majority_date.ts";
 import type { MemoryJson } from "@raftkv/core/api";
-import { EntryLimit, type Pin, Semaphore, viewPin, WriteQueue } from "../flow/mod.ts";
+import { type Pin, Semaphore, viewPin, WriteQueue } from "../flow/mod.ts";
 
 /** Dependencies of the service of a store. */
 export interface ReplicatedStoreOptions extends NodeServiceOptions<CommandResult> {
@@ -34,7 +34,6 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
   readonly guard: Guard;
   readonly auditLog: AuditLog | null;
   readonly version: ClusterVersion;
-  readonly entryLimit: EntryLimit;
   readonly writeQueue: WriteQueue;
   readonly renewals: Renewals;
   readonly #options: ReplicatedStoreOptions;
@@ -58,12 +57,10 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
       host,
       readIndex: (mode, limit, callbacks) => requests.readIndex(mode, limit, callbacks),
     });
-    this.entryLimit = new EntryLimit({ replica, disk: monitor, clock: host.clock });
     this.writeQueue = new WriteQueue({
       ...options,
       copies: machine.copies,
       budgetBytes: options.budget.sizeBytes,
-      limit: this.entryLimit,
     });
     this.renewals = new Renewals({
       clock: host.clock,

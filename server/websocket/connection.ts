@@ -16,7 +16,6 @@ import {
   start,
 } from "../service/calls/service_call.ts";
 import type { Implementation } from "../operations/operation.ts";
-import type { Intake } from "../flow/mod.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import { budgetBytesOf, type Frame, Incoming } from "./incoming.ts";
 import type { WebSocketLimits } from "./limits.ts";
@@ -35,8 +34,6 @@ export interface ConnectionOptions extends Services {
   /** The client, as its handshake names it. */
   readonly caller: Caller;
   readonly limits: WebSocketLimits;
-  /** Counts the frames of all sockets. */
-  readonly intake: Intake;
   /** Whether all clients together have so much unread that the reads of slow clients wait. */
   readonly isCrowded: () => boolean;
   /** The unread bytes above which the requests of this client are refused. */
@@ -91,7 +88,6 @@ export class Connection {
     this.#incoming = new Incoming({
       host,
       budget,
-      intake: options.intake,
       frameMessagesMax: options.limits.frameMessagesMax,
       onMessage: (message, frame) => this.#onMessage(message, frame),
       onUnreadable: (thrown) => {

@@ -1,10 +1,9 @@
 // The frames that a client has sent. Their messages are started in order. A small frame starts at once;
-// a large one, one whose messages take long, or one among those of very many clients goes on in slices of
-// the scheduler.
+// a large one, or one whose messages take long, goes on in slices of the scheduler.
 
 import { ApiError } from "@raftkv/core/api";
 import { JsonInput } from "../json/json_input.ts";
-import { type ByteBudget, type Intake, SMALL_REQUEST_BYTES } from "../flow/mod.ts";
+import { type ByteBudget, SMALL_REQUEST_BYTES } from "../flow/mod.ts";
 import type { Host } from "../host/host.ts";
 
 /** A frame that was parsed. */
@@ -19,8 +18,6 @@ export interface Frame {
 export interface IncomingOptions {
   readonly host: Host;
   readonly budget: ByteBudget;
-  /** Counts the frames of all sockets that start at once. */
-  readonly intake?: Pick<Intake, "maybeTake">;
   readonly frameMessagesMax: number;
   readonly onMessage: (message: unknown, frame: Frame) => void;
   /** Receives the error of a frame that is no JSON or has too many messages. */
@@ -33,8 +30,6 @@ export interface IncomingOptions {
 
 /** The cost of a frame besides its characters. */
 const FRAME_UNITS = 128;
-/** The characters of a frame whose messages take about as long as a request over HTTP. */
-const STEP_UNITS = 512;
 /** The messages of a small frame that start in one step. */
 const STEP_MESSAGES = 32;
 /** The work that a client gets outside the scheduler, once in each `PERIOD_MS`. */
@@ -100,9 +95,7 @@ export class Incoming {
     this.#waiting.push(text);
     if (this.#steps !== null) return;
     this.#steps = this.#readAll();
-    const mayStart = budgetBytesOf(text.length) === 0 &&
-      (this.#options.intake?.maybeTake(1 + text.length / STEP_UNITS) !== false || isRenewal(text));
-    if (mayStart) this.#workAtOnce();
+    if (budgetBytesOf(text.length) === 0) this.#workAtOnce();
     if (this.#steps !== null) this.#options.host.scheduler.defer(this.#slice);
   }
 
@@ -166,11 +159,6 @@ export class Incoming {
       onMessage(messages[at], frame);
     }
   }
-}
-
-/** Whether a frame is small and looks like a renewal, which must not wait for the frames of other clients. */
-function isRenewal(text: string): boolean {
-  return text.length <= STEP_UNITS && text.includes('"leaseKeepAlive"');
 }
 
 /** Returns the bytes that a frame or message of this size takes from the budget. */

@@ -2,7 +2,6 @@
 
 import type { Services, StoreService } from "../service/services.ts";
 import { type ClientSocket, SUBPROTOCOL } from "../listener/client_socket.ts";
-import { Intake, REQUESTS_IN_A_ROUND } from "../flow/mod.ts";
 import { Connection } from "./connection.ts";
 import { WEBSOCKET_LIMITS, type WebSocketLimits } from "./limits.ts";
 import { ANONYMOUS, type Caller } from "@raftkv/core/kv";
@@ -28,7 +27,6 @@ export class WebSocketConnections {
   #leaderId: string | null = null;
   #term = 0;
   #hasStoreId = false;
-  readonly #intake: Intake;
   #membersIndex = 0;
   #checkedMs = 0;
 
@@ -36,7 +34,6 @@ export class WebSocketConnections {
     this.#services = { service, admin, reports };
     this.#service = service;
     this.#options = options;
-    this.#intake = new Intake(service.host, REQUESTS_IN_A_ROUND);
     this.#limits = options.limits ?? WEBSOCKET_LIMITS;
     this.#allUnreadBytesMax = options.allUnreadBytesMax ?? service.budget.sizeBytes;
     service.monitor.clients.addConnections(() =>
@@ -68,7 +65,6 @@ export class WebSocketConnections {
       ...this.#services,
       caller,
       limits: this.#limits,
-      intake: this.#intake,
       refusedAboveBytes: Math.min(this.#limits.unreadBytesMax / 4, this.#allUnreadBytesMax),
       isCrowded: () => this.unreadBytes > this.#allUnreadBytesMax,
       onInternalError: this.#options.onInternalError,
@@ -89,7 +85,6 @@ export class WebSocketConnections {
   /** Ends all connections, since the node stops. */
   close(): void {
     for (const connection of this.#connections) connection.close(1012, "The node is shutting down");
-    this.#intake.close();
   }
 
   /** A token also ends without an entry of the log: by time, and with the node's files. */

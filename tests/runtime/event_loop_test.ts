@@ -66,6 +66,6 @@ Deno.test("of many ready sockets, those after the first 128 are read in reverse 
     { flags: ["--allow-net"] },
   ) as number[];
   assertFault(order.indexOf(399) < order.indexOf(200), {
-    "server/listener/turn_taking_stream.ts": "no socket starves without it",
+    "server/listener/admitted_stream.ts": "no socket starves without it",
   });
 });

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
-import { ByteBudget, SMALL_REQUEST_BYTES } from "../../server/flow/byte_budget.ts";
+import { ByteBudget, SMALL_REQUEST_BYTES } from "../../server/flow/mod.ts";
 import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { until } from "../support/harness/until.ts";
 import { takeAllWindows } from "./flow/take_windows.ts";

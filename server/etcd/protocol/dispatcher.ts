@@ -3,7 +3,7 @@
 import { LIMITS } from "@raftkv/core";
 import type { Caller } from "@raftkv/core/kv";
 import { bearerIn, requestIdOf } from "../../auth/tokens.ts";
-import { timeLeftMs } from "../../flow/mod.ts";
+import { isTooLate } from "../../flow/mod.ts";
 import type { Client } from "../../listener/message.ts";
 import { apiErrorOf } from "../../service/calls/error_response.ts";
 import type { StoreService } from "../../service/services.ts";
@@ -66,15 +66,15 @@ export class Dispatcher {
    * stops, and would give up.
    *
    * @throws {GrpcError} if its metadata is malformed, or the node cannot serve it now
-   * @throws {ApiError} if it has waited too long for its turn
    */
   open(
     name: MethodName,
-    { caller, client: { source: connection, waitedMs = 0 } }: { caller: Caller; client: Client },
+    { caller, client: { source: connection, waited } }: { caller: Caller; client: Client },
     metadata: Metadata,
   ): OpenCall {
     const givenMs = timeoutMsOf(metadata.get("grpc-timeout"));
-    const timeoutMs = givenMs === null ? null : timeLeftMs(givenMs, waitedMs);
+    if (givenMs && waited && isTooLate(givenMs, waited)) throw ETCD_ERRORS.tooManyRequests;
+    const timeoutMs = givenMs && givenMs - (waited?.waitedMs ?? 0);
     const requiresLeader = metadata.get("hasleader") === "true";
     const use = name === "leaseKeepAlive" ? "forward" : "serve";
     if (this.service.isStopping) throw ETCD_ERRORS.stopped;

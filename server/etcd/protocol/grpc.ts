@@ -2,7 +2,8 @@
 
 import type { Caller } from "@raftkv/core/kv";
 import { type GrpcHandler, type GrpcStream, refuseCall } from "../../listener/grpc.ts";
-import { Pace, type ResponseWindow, Semaphore, SMALL_REQUEST_BYTES } from "../../flow/mod.ts";
+import { LARGE_CALLS_BYTES_MAX } from "../../flow/limits.ts";
+import { type ResponseWindow, Semaphore, SMALL_REQUEST_BYTES } from "../../flow/mod.ts";
 import type { Observation, RouteMonitor } from "../../monitor/route_monitor.ts";
 import { requireToken } from "../../service/calls/service_call.ts";
 import {
@@ -33,7 +34,7 @@ interface Route {
 /** Returns the handler of a node's calls. */
 export function grpcHandler(dispatcher: Dispatcher): GrpcHandler {
   const routes = new Map<string, Route>();
-  const largeRequests = new Semaphore(LARGE_REQUESTS_BYTES_MAX);
+  const largeRequests = new Semaphore(LARGE_CALLS_BYTES_MAX);
   for (const [name, { kind, request, response, grpcPath }] of Object.entries(METHODS)) {
     routes.set(grpcPath, {
       name: name as MethodName,
@@ -64,8 +65,6 @@ class Exchange {
   #observation: Observation | null;
   /** The work since the last pause, in bytes. */
   #workBytes = 0;
-  /** Null unless the call may take any time. */
-  #pace: Pace | null = null;
 
   constructor(
     dispatcher: Dispatcher,
@@ -93,6 +92,7 @@ class Exchange {
       const call = this.#dispatcher.open(name, sender, stream.headers);
       stream.onEnded = (reason) => call.end(reason);
       if (kind === "bidirectional") return void this.#serveLong(method, this.#requests(), call);
+      if (WRITES.has(name)) stream.keepOrder();
       const bytes = await stream.receive(this.#admit);
       if (bytes === null || await stream.receive(refuseSecond) !== null) throw NOT_ONE_MESSAGE;
       const isLarge = bytes.length > SMALL_REQUEST_BYTES;
@@ -100,7 +100,13 @@ class Exchange {
         if (isLarge) await this.#scheduler.pause();
         return void this.#serveLong(method, decode(type, bytes), call);
       }
-      const respond = () => method(decode(type, bytes), call);
+      const respond = () => {
+        if (stream.failure !== null) throw stream.failure;
+        const responding = method(decode(type, bytes), call);
+        stream.onDecoded();
+        return responding;
+      };
+      if (!isLarge && stream.turnToDecode !== null) await stream.turnToDecode;
       const response = await (isLarge ? this.#inTurn(bytes.length, respond) : respond());
       const sending = this.#send(response, call);
       if (sending !== null) await sending;
@@ -117,9 +123,9 @@ class Exchange {
     const { largeRequests } = this.#route;
     budget.take(sizeBytes);
     try {
+      await this.#stream.turnToDecode;
       await largeRequests.acquire(sizeBytes);
       await this.#scheduler.pause();
-      if (this.#stream.failure !== null) throw this.#stream.failure;
       return await work();
     } finally {
       largeRequests.release(sizeBytes);
@@ -134,8 +140,6 @@ class Exchange {
     call: OpenCall,
   ): Promise<void> {
     const stream = this.#stream;
-    const { clock } = this.#dispatcher.service.host;
-    this.#pace = new Pace(() => clock.nowMs());
     this.#count(200);
     call.whenEnded((reason) => stream.end(reason));
     try {
@@ -223,7 +227,7 @@ class Exchange {
     this.#workBytes += sizeBytes + MESSAGE_WORK_BYTES;
     if (this.#workBytes < PIECE_BYTES) return false;
     this.#workBytes = 0;
-    return this.#pace?.isQuick() ?? true;
+    return true;
   }
 
   #fail(thrown: unknown): GrpcError {
@@ -240,8 +244,9 @@ class Exchange {
   }
 }
 
-/** Less than the smallest queue of writes takes before it refuses one: etcd's clients retry no write. */
-const LARGE_REQUESTS_BYTES_MAX = 8_388_608;
+const WRITES: ReadonlySet<MethodName> = new Set(
+  ["put", "deleteRange", "txn", "compact", "leaseGrant", "leaseRevoke"] as const,
+);
 /** The work of any message, as the size of one that takes as long. */
 const MESSAGE_WORK_BYTES = 1_024;
 const NOT_ONE_MESSAGE = new GrpcError(

@@ -6,9 +6,9 @@
 import { ApiError } from "@raftkv/core/api";
 import { freeBytes } from "@raftkv/core/internal";
 import { cancelBody, failureResponse, type HttpResponse } from "../message.ts";
-import { Pace, type Reservation, UNRESERVED_BYTES } from "../../flow/mod.ts";
+import { REQUEST_COST, SLICE_COST } from "../../flow/limits.ts";
+import { type Reservation, UNRESERVED_BYTES } from "../../flow/mod.ts";
 import { type Connection, type ConnectionOptions, end, writeAll } from "../connection.ts";
-import { isUrgent } from "../urgent_paths.ts";
 import { Http1Parser, type Http1Request } from "./parser.ts";
 import { ChunkFramer, LAST_CHUNK, ResponseWriter } from "./response.ts";
 import type { ByteStream } from "../../host/host.ts";
@@ -32,7 +32,6 @@ export class Http1Connection implements Connection {
   #isClosing = false;
   /** Whether the connection is between two requests. */
   #isIdle = true;
-  #requests = 0;
   waitingSinceMs: number;
   heldBytes = 0;
   deadlineMs: number;
@@ -51,11 +50,10 @@ export class Http1Connection implements Connection {
    * protocol, and returns that request.
    */
   async serve(): Promise<Http1Request | null> {
-    const { limits, clock, budget } = this.#options;
-    const pace = new Pace(() => clock.nowMs);
+    const { limits, clock, budget, admit, onReceived } = this.#options;
     // All that a usual request waits for is awaited here, since each async function costs it time.
     for (let next: Http1Request | null = null;;) {
-      for (let readBytes = 0; next === null;) {
+      while (next === null) {
         if (!this.#awaitsMore()) return null;
         if (this.#parser.takeExpectation()) await writeAll(this.#stream, CONTINUE);
         if (this.heldBytes > UNRESERVED_BYTES) {
@@ -63,12 +61,7 @@ export class Http1Connection implements Connection {
         }
         const sizeBytes = await (this.#early ?? this.#stream.read(this.#parser.space()));
         this.#early = null;
-        if ((readBytes += sizeBytes ?? 0) > SLICE_BYTES) {
-          this.#options.onReceived?.(readBytes);
-          readBytes = 0;
-          const { scheduler } = this.#options.host;
-          if (scheduler.isSpent) await scheduler.pause();
-        }
+        if (this.heldBytes > 0) onReceived?.(sizeBytes ?? 0);
         this.#parser.received(sizeBytes ?? 0);
         next = sizeBytes === null ? this.#parser.cutOff() : this.#parser.next();
         if (sizeBytes === null && next === null) return null;
@@ -83,18 +76,16 @@ export class Http1Connection implements Connection {
         await this.#write();
         return next;
       }
-      const turn = this.#turnOf(next);
-      if (turn !== null) next.waitedMs = await turn;
       if (!await this.#respond(next)) break;
       freeBytes(next.body);
       // V8 keeps the request in this suspended function for as long as the connection is idle.
       next.body = NO_BYTES;
-      // Reads and writes that need not wait would keep the event loop from all other work.
-      if (++this.#requests % IN_A_ROW_MAX === 0 && pace.isQuick()) {
-        await this.#options.host.scheduler.pause("prompt");
-      }
       next = this.#parser.next();
-      if (next !== null && !this.#writer.isFull) continue;
+      if (next !== null && !this.#writer.isFull) {
+        // The turn of a read covers only its first request.
+        await admit(REQUEST_COST);
+        continue;
+      }
       for (const bytes of this.#writer.take()) {
         const written = await this.#beginWrite(bytes);
         if (written < bytes.length) await writeAll(this.#stream, bytes.subarray(written));
@@ -103,7 +94,8 @@ export class Http1Connection implements Connection {
       this.deadlineMs = Infinity;
       this.#writer.release();
       this.#onSent();
-      if (next !== null) await this.#options.host.scheduler.pause("prompt");
+      // Responses that fill the writer are the work of a slice.
+      if (next !== null) await admit(SLICE_COST);
       this.waitingSinceMs = clock.nowMs;
       this.deadlineMs = clock.nowMs + limits.idleMsMax;
     }
@@ -158,10 +150,6 @@ export class Http1Connection implements Connection {
     this.deadlineMs = this.#begunMs +
       (arriving === "head" ? limits.headersMsMax : limits.requestMsMax);
     return true;
-  }
-
-  #turnOf({ path, headers }: Http1Request): Promise<number> | null {
-    return this.#options.turnOf?.({ headers, isUrgent: isUrgent(path) }) ?? null;
   }
 
   /** Handles a request, apart from `serve`, which would keep the response while the connection is idle. */
@@ -275,17 +263,9 @@ export class Http1Connection implements Connection {
     this.#isIdle = true;
     this.waitingSinceMs = clock.nowMs;
     await this.#stream.closeWrite();
-    while (await (this.#early ?? this.#stream.read(DISCARDED)) !== null) {
-      this.#early = null;
-      await this.#options.host.scheduler.pause();
-    }
+    while (await (this.#early ?? this.#stream.read(DISCARDED)) !== null) this.#early = null;
   }
 }
-
-/** Most requests of one connection in one turn of the event loop. */
-const IN_A_ROW_MAX = 32;
-/** Most bytes of a request that are parsed outside the scheduler. */
-const SLICE_BYTES = 32_768;
 
 const NO_BYTES = new Uint8Array();
 const DISCARDED = new Uint8Array(65_536);

@@ -1,7 +1,7 @@
 // One call of gRPC on an HTTP/2 connection.
 
 import { freeBytes } from "@raftkv/core/internal";
-import { SMALL_REQUEST_BYTES, UNRESERVED_BYTES } from "../../flow/mod.ts";
+import { SMALL_REQUEST_BYTES, UNRESERVED_BYTES, type Wait } from "../../flow/mod.ts";
 import { heldBytesMaxOf } from "../connection.ts";
 import { GrpcError, type GrpcStream, PREFIX_BYTES, refuseCall, STATUS } from "../grpc.ts";
 import { ERROR, type Frame, u32At } from "./frames.ts";
@@ -24,8 +24,9 @@ export class CallStream extends Http2Stream implements GrpcStream {
   commonName: string | null = null;
   failure: GrpcError | null = null;
   onEnded: GrpcStream["onEnded"] = null;
-  /** The time since which it waits for a handler; null if one was free. */
-  queuedAtMs: number | null = null;
+  waited: Wait | undefined;
+  turnToDecode: Promise<void> | null = null;
+  #keepsOrder = false;
   readonly #headBytes: number;
   /** Holds the unread bytes from `#start` to `#end`. Those before them belong to the handler. */
   #bytes: Uint8Array = NO_BYTES;
@@ -71,11 +72,22 @@ export class CallStream extends Http2Stream implements GrpcStream {
   onEnd(): void {
     if (this.#isRequestEnded) return this.reset(ERROR.streamClosed);
     this.#isRequestEnded = true;
+    if (this.#keepsOrder) this.keepOrder();
     this.#onReceived();
   }
 
-  respond(): Promise<void> {
-    if (this.queuedAtMs !== null) this.waitedMs += this.owner.host.clock.nowMs() - this.queuedAtMs;
+  keepOrder(): void {
+    this.#keepsOrder = true;
+    if (this.#isRequestEnded && !this.isClosed) this.turnToDecode = this.owner.decoding.acquire();
+  }
+
+  onDecoded(): void {
+    void this.turnToDecode?.then(() => this.owner.decoding.release());
+    this.turnToDecode = null;
+  }
+
+  respond(waited: Wait): Promise<void> {
+    this.waited = waited;
     if (this.failure !== null) return refuseCall(this, this.failure);
     return this.owner.handleGrpc!(this).catch(() => this.reset(ERROR.internal));
   }
@@ -139,6 +151,7 @@ export class CallStream extends Http2Stream implements GrpcStream {
     if (this.isClosed) return;
     this.failure ??= CANCELED;
     super.close();
+    this.onDecoded();
     this.#onReceived();
     this.onEnded?.(this.failure);
   }

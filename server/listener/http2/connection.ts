@@ -25,7 +25,8 @@ import {
   TIGHT_WINDOW_BYTES,
 } from "./stream.ts";
 import { isGrpc } from "../grpc.ts";
-import { Pace, Semaphore } from "../../flow/mod.ts";
+import { ADMITTED_BYTES_MAX } from "../../flow/limits.ts";
+import { Semaphore } from "../../flow/mod.ts";
 import type { ByteStream, Timer } from "../../host/host.ts";
 import { runSteps, type Steps } from "../../steps.ts";
 import { applySettings, settingsOf, WINDOW_BYTES_MAX } from "./settings.ts";
@@ -66,16 +67,14 @@ export class Http2Connection implements Connection {
       Math.floor(heldBytesMaxOf(options.budget) / WINDOWS),
     );
     this.#output = new Http2Output(socket, { clock, onWritten: () => this.#pump() });
-    this.#requests = new RequestQueue({
-      ...options,
-      isWanted: ({ id }) => this.#streams.has(id) && this.#isReading,
-    });
+    this.#requests = new RequestQueue(options);
     this.#owner = {
       ...options,
       output: this.#output,
       blocked: new Set(),
       largeResponses: new Semaphore(LARGE_RESPONSES_MAX),
       admittedBodies: new Semaphore(ADMITTED_BYTES_MAX),
+      decoding: new Semaphore(1),
       streamWindowBytes: NARROW_WINDOW_BYTES,
       heldBytes: 0,
       onRequest: (stream) => this.#requests.add(stream),
@@ -123,11 +122,9 @@ export class Http2Connection implements Connection {
     const reader = this.#reader = new FrameReader(received, 4 * headerBytesMax);
     this.#sendSettings(NARROW_WINDOW_BYTES);
     this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [this.#windowBytes]);
-    const pace = new Pace(() => this.#owner.clock.nowMs);
     try {
-      for (let workBytes = 0, wasSmall = false;;) {
+      for (;;) {
         if (this.#isReading) this.#readFrames(reader);
-        if (wasSmall && this.#requests.mayRest) await this.#requests.rest();
         // A client that does not read must not be able to ask for more.
         if (this.#output.sizeBytes > UNREAD_BYTES_MAX) await this.#output.flushed;
         const isEnded = !this.#isReading;
@@ -136,12 +133,6 @@ export class Http2Connection implements Connection {
         if (!isEnded) reader.received(sizeBytes);
         this.#heardMs = this.#owner.clock.nowMs;
         this.#isPinged = false;
-        wasSmall = sizeBytes < SMALL_READ_BYTES;
-        // Reads that need not wait would keep the event loop from all other work.
-        workBytes += Math.max(sizeBytes, TURN_BYTES / 32);
-        if (workBytes < TURN_BYTES) continue;
-        workBytes = 0;
-        if (pace.isQuick()) await this.#owner.host.scheduler.pause("prompt");
       }
     } finally {
       this.terminate();
@@ -175,7 +166,6 @@ export class Http2Connection implements Connection {
     this.#state = "ended";
     this.#linger?.cancel();
     this.#linger = null;
-    this.#requests.endRest();
     end(this.#socket);
     this.#closeStreams();
   }
@@ -249,8 +239,7 @@ export class Http2Connection implements Connection {
       ? this.#last.head
       : requestHeadOf(fields, this.#owner.limits.headerBytesMax);
     this.#last = head !== null && head.sizeBytes <= USUAL_HEAD_BYTES_MAX ? { fields, head } : null;
-    const isFull = Math.max(this.#streams.size, this.#requests.awaitingTurn) >= STREAMS_MAX;
-    if (head === null || this.#state !== "open" || isFull) {
+    if (head === null || this.#state !== "open" || this.#streams.size >= STREAMS_MAX) {
       const code = head === null ? ERROR.protocol : ERROR.refusedStream;
       return this.#output.control({ type: FRAME.reset, streamId: id }, [code]);
     }
@@ -353,14 +342,9 @@ const STREAMS_MAX = 16_384;
 /** The number of connections whose windows together take all bytes that connections may hold. */
 const WINDOWS = 256;
 const WINDOW_BYTES_MIN = 131_072;
-/** Twice the largest body. */
-const ADMITTED_BYTES_MAX = 6_291_456;
 const LARGE_RESPONSES_MAX = 4;
 /** At most a quarter of a window, since clients renew it when half is used. */
 const RESERVED_BYTES = 1_048_576;
 const UNREAD_BYTES_MAX = 524_288;
-/** Most bytes of one connection in one turn of the event loop. */
-const TURN_BYTES = 32_768;
-const SMALL_READ_BYTES = 2_048;
 const LINGER_MS = 500;
 const DISCARDED = new Uint8Array(PAYLOAD_BYTES_MAX);

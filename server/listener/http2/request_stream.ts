@@ -170,10 +170,6 @@ export class RequestStream extends Http2Stream {
     this.#admittedBytes = bytesMax;
   }
 
-  get headers(): ReadonlyMap<string, string> {
-    return this.#head.headers;
-  }
-
   get path(): string {
     return this.#head.headers.get(":path") ?? "";
   }
@@ -193,7 +189,7 @@ export class RequestStream extends Http2Stream {
       query: asciiQueryOf(query),
       headers,
       connection: this.connection,
-      waitedMs: this.waitedMs,
+      decoding: method === "GET" || this.overtakes ? undefined : this.owner.decoding,
       method: method === "HEAD" ? "GET" : method,
       body: this.#failure === null && this.#body !== null ? this.#body.finish() : NO_BYTES,
       failure: this.#failure ?? targetFailure(path),

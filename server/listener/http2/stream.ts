@@ -2,7 +2,7 @@
 
 import { ByteSlab } from "@raftkv/core/codec";
 import type { ConnectionOptions } from "../connection.ts";
-import type { Semaphore } from "../../flow/mod.ts";
+import type { Semaphore, Wait } from "../../flow/mod.ts";
 import { FLAG, FRAME, type Frame, PAYLOAD_BYTES_MAX } from "./frames.ts";
 import type { Http2Output } from "./output.ts";
 
@@ -15,6 +15,8 @@ export interface StreamOwner extends ConnectionOptions {
   readonly largeResponses: Semaphore;
   /** The bytes of bodies that were let in through a narrow window, each held until its response. */
   readonly admittedBodies: Semaphore;
+  /** Lets one write at a time be decoded, so that no small one overtakes a large one. */
+  readonly decoding: Semaphore;
   /** The window with which a stream begins. */
   streamWindowBytes: number;
   /** The size of the requests and of the unsent responses. */
@@ -60,8 +62,8 @@ export abstract class Http2Stream {
   #wake: () => void = IGNORE;
   /** The client's additions to the stream's window, less the bytes sent. */
   creditBytes = 0;
-  /** The time for which the request has waited for its turn. */
-  waitedMs = 0;
+  /** Whether it is a probe or a renewal that goes before the other requests of its connection. */
+  overtakes = false;
 
   constructor(owner: StreamOwner, id: number) {
     this.id = id;
@@ -70,7 +72,6 @@ export abstract class Http2Stream {
 
   /** The path of the request, perhaps with its query. */
   abstract readonly path: string;
-  abstract readonly headers: ReadonlyMap<string, string>;
 
   /** Takes a part of the request. */
   abstract onData(frame: Frame): void;
@@ -82,7 +83,7 @@ export abstract class Http2Stream {
   onNarrowed(): void {}
 
   /** Handles the request. Ends when the connection's handler is free for another one. */
-  abstract respond(): Promise<void>;
+  abstract respond(waited: Wait): Promise<void>;
 
   /** Ends a wait for the client that has lasted too long. */
   abstract expire(): void;

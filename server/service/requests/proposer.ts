@@ -1,7 +1,7 @@
 // The way of a command to the replica. It waits for the cluster's version if that is too old, gets the name
 // of its caller, and waits in the queue if it is costly or many others are under way.
 
-import { ApiError, invariant } from "@raftkv/core";
+import { invariant } from "@raftkv/core";
 import { appliedVersionOf, encodeRequest, writeCostOf } from "@raftkv/core/internal";
 import {
   ANONYMOUS,
@@ -17,13 +17,8 @@ import type { ClusterVersion } from "./cluster_version.ts";
 import type { Callbacks, CallOptions } from "../services.ts";
 import type { ReplicaRequest, ReplicaRequests } from "./replica_requests.ts";
 import { writeSpans } from "../response_info.ts";
-import {
-  ABANDONED_MS,
-  type OnEnd,
-  PROPOSED_COST_MAX,
-  type QueuedWrite,
-  type WriteQueue,
-} from "../../flow/mod.ts";
+import { PROPOSED_COST_MAX } from "../../flow/limits.ts";
+import { ownerOf, type QueuedWrite, type WriteQueue } from "../../flow/mod.ts";
 import type { Renewals } from "./renewals.ts";
 
 /** The parts of a node that a command passes. */
@@ -86,27 +81,20 @@ export class Proposer {
     switch (command.kind) {
       case "lease_keep_alive":
         if (!renewals.mayOvertake(command.lease)) return this.#write(proposal);
-        return this.#renew(command, proposal);
+        return renewals.add(
+          command.lease,
+          this.#queued(this.#encode(proposal), { options, cost: 1 }),
+        );
       case "lease_grant":
       case "etcd_lease_grant":
       case "lease_revoke":
         return this.#write({
           ...proposal,
-          callbacks: followedBy(callbacks, [renewals.onChange(command.lease)]),
+          callbacks: followedBy(callbacks, renewals.onChange(command.lease)),
         });
       default:
         return this.#write(proposal);
     }
-  }
-
-  #renew({ lease, once }: Command & { kind: "lease_keep_alive" }, proposal: Proposal): void {
-    const { renewals } = this.#options;
-    const { options, callbacks } = proposal;
-    const repeats = once === undefined && options.explain !== true ? [] : null;
-    const encoded = this.#encode({ ...proposal, callbacks: followedBy(callbacks, repeats ?? []) });
-    const write = this.#queued(encoded, { options, cost: 1 });
-    if (repeats !== null && renewals.maybeShare(lease, write, callbacks)) return;
-    renewals.add(lease, { write, repeats });
   }
 
   #write(proposal: Proposal): void {
@@ -115,21 +103,10 @@ export class Proposer {
     const encoded = this.#encode(proposal);
     const cost = writeCostOf(machine, command, { sizeBytes: encoded.payload.length });
     renewals.flush();
-    if (!queue.passes(cost, options.client)) {
-      return queue.add(this.#queued(encoded, { options, cost }));
-    }
-    const onEnd = queue.onPassed();
-    requests.send(options, {
-      inputOf: encoded.inputOf,
-      resolve: (reply) => {
-        onEnd();
-        encoded.resolve(reply);
-      },
-      reject: (thrown) => {
-        onEnd(isAbandoned(thrown, options.timeoutMs));
-        encoded.reject(thrown);
-      },
-    });
+    const onEnd = queue.maybePass(cost, options.client ?? options.connection);
+    if (onEnd === null) return queue.add(this.#queued(encoded, { options, cost }));
+    const { resolve, reject } = followedBy(encoded, onEnd);
+    requests.send(options, { inputOf: encoded.inputOf, resolve, reject });
   }
 
   #encode(proposal: Proposal): EncodedProposal {
@@ -172,7 +149,7 @@ export class Proposer {
   ): QueuedWrite {
     const { host: { clock, scheduler }, requests } = this.#options;
     const deadlineMs = clock.nowMs() + options.timeoutMs;
-    const propose = (onEnd: OnEnd) => {
+    const propose = (onEnd: () => void) => {
       const startMs = clock.nowMs();
       requests.send({ timeoutMs: deadlineMs - startMs }, {
         inputOf,
@@ -181,7 +158,7 @@ export class Proposer {
             resolve(reply);
             if (cost < 2 * PROPOSED_COST_MAX || requests.isStopping) onEnd();
             // The other nodes apply it only now. Without a rest, a cheap write would meet two such entries.
-            else clock.setTimer(Math.min(clock.nowMs() - startMs, REST_MS_MAX), () => onEnd());
+            else clock.setTimer(Math.min(clock.nowMs() - startMs, REST_MS_MAX), onEnd);
           };
           if (cost < PROPOSED_COST_MAX || requests.isStopping) respond();
           // The response may be as much work as the entry that this turn has applied.
@@ -189,33 +166,28 @@ export class Proposer {
         },
         reject: (thrown) => {
           reject(thrown);
-          onEnd(isAbandoned(thrown, deadlineMs - startMs));
+          onEnd();
         },
       });
     };
-    const { client, connection, caller: { credential, address } = ANONYMOUS } = options;
-    const owner = credential || address;
-    return { payload, cost, client, connection, owner, deadlineMs, propose, reject };
+    const connection = options.client ?? options.connection;
+    const owner = ownerOf(options.caller ?? ANONYMOUS);
+    return { payload, cost, connection, owner, deadlineMs, propose, reject };
   }
 }
 
-/** Returns callbacks that end a call, and then the others that the list has by then. */
-function followedBy(
-  first: Callbacks<CommandResult>,
-  others: readonly Callbacks<CommandResult>[],
-): Callbacks<CommandResult> {
+/** Returns callbacks that end a call, and then report that. */
+function followedBy<Result>(callbacks: Callbacks<Result>, onEnd: () => void): Callbacks<Result> {
   return {
     resolve: (result, served) => {
-      for (const each of [first, ...others]) each.resolve(result, served);
+      callbacks.resolve(result, served);
+      onEnd();
     },
     reject: (thrown) => {
-      for (const each of [first, ...others]) each.reject(thrown);
+      callbacks.reject(thrown);
+      onEnd();
     },
   };
-}
-
-function isAbandoned(thrown: unknown, timeoutMs: number): boolean {
-  return timeoutMs < ABANDONED_MS && thrown instanceof ApiError && thrown.code === "timeout";
 }
 
 /** The longest rest after one of the costliest writes. */

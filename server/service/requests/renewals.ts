@@ -5,10 +5,8 @@
 // A renewal is not held if that could cost its lease, or slow down a client that waits for it to send the
 // next. Any other write takes the held renewals along, ahead of itself.
 
-import type { CommandResult } from "@raftkv/core/kv";
 import type { QueuedWrite, WriteQueue } from "../../flow/mod.ts";
 import type { Clock, Timer } from "../../host/host.ts";
-import type { Callbacks } from "../services.ts";
 
 /** The time that a lease has, by the state of this node. */
 export interface LeaseTerm {
@@ -25,18 +23,11 @@ export interface RenewalsOptions {
   readonly termOf: (lease: number) => LeaseTerm | null;
 }
 
-/** A renewal that is not proposed yet. */
-export interface Renewal {
-  readonly write: QueuedWrite;
-  /** The later renewals that end with it; null if none may. */
-  readonly repeats: Callbacks<CommandResult>[] | null;
-}
-
 /** Holds renewals, and keeps them in order with the grant and the revocation of their lease. */
 export class Renewals {
   readonly #options: RenewalsOptions;
   /** The renewals of each lease that are held or in the queue. */
-  readonly #waiting = new Map<number, { all: Set<QueuedWrite>; last: Renewal }>();
+  readonly #waiting = new Map<number, Set<QueuedWrite>>();
   /** The number of pending grants and revocations of each lease. */
   readonly #changes = new Map<number, number>();
   readonly #lastRenewalMs = new WeakMap<object, number>();
@@ -56,40 +47,21 @@ export class Renewals {
     return !this.#changes.has(lease);
   }
 
-  /** Lets the renewals of a lease go before its grant or revocation. Returns the callbacks for its end. */
-  onChange(lease: number): Callbacks<unknown> {
+  /** Lets the renewals of a lease go before its grant or revocation. Returns the callback for its end. */
+  onChange(lease: number): () => void {
     this.flush();
-    for (const write of this.#waiting.get(lease)?.all ?? []) this.#options.queue.expedite(write);
+    for (const write of this.#waiting.get(lease) ?? []) this.#options.queue.expedite(write);
     this.#changes.set(lease, (this.#changes.get(lease) ?? 0) + 1);
-    const onEnd = () => {
+    return () => {
       const count = this.#changes.get(lease)! - 1;
       if (count === 0) this.#changes.delete(lease);
       else this.#changes.set(lease, count);
     };
-    return { resolve: onEnd, reject: onEnd };
-  }
-
-  /** Lets a repeat end with a renewal of its token that is not proposed yet. Returns whether there is one. */
-  maybeShare(
-    lease: number,
-    { owner, deadlineMs }: Pick<QueuedWrite, "owner" | "deadlineMs">,
-    repeat: Callbacks<CommandResult>,
-  ): boolean {
-    const waiting = this.#waiting.get(lease);
-    if (waiting === undefined) return false;
-    const { write, repeats } = waiting.last;
-    const nowMs = this.#options.clock.nowMs();
-    // The repeat must neither outlast its own time, nor lose much of it.
-    const hasTime = write.deadlineMs <= deadlineMs && write.deadlineMs >= (nowMs + deadlineMs) / 2;
-    const isShared = waiting.all.has(write) && repeats !== null && repeats.length < REPEATS_MAX &&
-      write.owner === owner && hasTime;
-    if (isShared) repeats.push(repeat);
-    return isShared;
   }
 
   /** Hands a renewal to the queue, now or within a heartbeat. */
-  add(lease: number, { write: given, repeats }: Renewal): void {
-    const all = this.#waiting.get(lease)?.all ?? new Set();
+  add(lease: number, given: QueuedWrite): void {
+    const all = this.#waiting.get(lease) ?? new Set();
     const leave = () => {
       all.delete(write);
       if (all.size === 0) this.#waiting.delete(lease);
@@ -106,7 +78,7 @@ export class Renewals {
         given.reject(failure);
       },
     };
-    this.#waiting.set(lease, { all: all.add(write), last: { write, repeats } });
+    this.#waiting.set(lease, all.add(write));
     this.#held.push(write);
     const { clock, heartbeatMs } = this.#options;
     if (this.#mayHold(lease, write)) this.#timer ??= clock.setTimer(heartbeatMs, this.flush);
@@ -129,11 +101,12 @@ export class Renewals {
     this.flush();
   }
 
-  #mayHold(lease: number, { client, connection = client, deadlineMs }: QueuedWrite): boolean {
+  #mayHold(lease: number, { connection, deadlineMs }: QueuedWrite): boolean {
     if (connection === undefined || this.#isStopping) return false;
     const { clock, heartbeatMs, termOf } = this.#options;
     const nowMs = clock.nowMs();
-    const lastMs = this.#lastRenewalMs.get(connection) ?? -Infinity;
+    // A client without keep-alive may have sent its last renewal just now.
+    const lastMs = this.#lastRenewalMs.get(connection) ?? nowMs;
     this.#lastRenewalMs.set(connection, nowMs);
     if (nowMs - lastMs < 2 * heartbeatMs || !this.#countArrival(nowMs)) return false;
     const term = termOf(lease);
@@ -156,5 +129,3 @@ const MANY_IN_A_HEARTBEAT = 2;
 const RECENT_MIN = 8;
 /** The time that the lease of a held renewal has left at least, and so does its request. */
 const SPARE_HEARTBEATS = 10;
-/** Most renewals that take the result of one. The queue does not count their memory. */
-const REPEATS_MAX = 32;

@@ -8,11 +8,7 @@ import {
   residentBytesMaxOf,
 } from "../../../server/config/memory_limits.ts";
 import type { HttpRequest } from "../../../server/listener/message.ts";
-import {
-  ByteBudget,
-  HOLD_WAIT_MS_MAX,
-  type Reservation,
-} from "../../../server/flow/byte_budget.ts";
+import { ByteBudget, HOLD_WAIT_MS_MAX, type Reservation } from "../../../server/flow/mod.ts";
 import { until } from "../../support/harness/until.ts";
 import { ok } from "../../support/harness/raw_http.ts";
 import { ManualClock } from "../../support/host.ts";

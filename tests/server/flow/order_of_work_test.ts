@@ -36,17 +36,19 @@ class Subject {
   readonly proposed: string[] = [];
   readonly ended: string[] = [];
   term: LeaseTerm | null = { ttlMs: 10_000, leftMs: 6_000 };
+  /** A connection that has renewed a while before the crowd. */
+  readonly regular = {};
   readonly queue: WriteQueue;
   readonly #proposer: Proposer;
   readonly #requests: ReplicaRequests<CommandResult>;
   readonly #underWay = new Map<string, number>();
 
-  constructor({ entriesMax = 2, budgetBytes = Infinity } = {}) {
+  constructor({ writesMax = 2, budgetBytes = Infinity } = {}) {
     const { clock, replica } = this;
     const host = { ...systemHost, clock };
     const machine = new KvStateMachine();
     const { copies } = machine;
-    this.queue = new WriteQueue({ replica, host, copies, budgetBytes, limit: { entriesMax } });
+    this.queue = new WriteQueue({ replica, host, copies, budgetBytes, writesMax });
     this.#requests = new ReplicaRequests((input) => this.#onInput(input), clock);
     const guard = new Guard(machine, { vouched: new Map(), hasRootToken: false }, clock);
     // The name of a command travels as the id of its request.
@@ -97,19 +99,19 @@ class Subject {
 
   /** Sends renewals of so many clients that the node holds the next. */
   gatherCrowd(): void {
-    for (let lease = 101; lease < 120; lease++) this.renew(`${lease}`, lease, { connection: {} });
-    this.pass(HEARTBEAT_MS);
-    this.applyAll();
+    const connections = [this.regular, ...Array.from({ length: 20 }, () => ({}))];
+    for (const crowd of [connections, connections.slice(1)]) {
+      this.pass(2 * HEARTBEAT_MS);
+      crowd.forEach((connection, at) => this.renew(`crowd${at}`, 100 + at, { connection }));
+      this.pass(HEARTBEAT_MS);
+      this.applyAll();
+    }
     this.proposed.length = this.ended.length = 0;
   }
 
   apply(name: string): void {
     const result = { kind: "session_opened", session: 1, revision: 1 } as CommandResult;
     this.#end(name, { kind: "applied", index: 1, result });
-  }
-
-  timeOut(name: string): void {
-    this.#end(name, { kind: "failed", reason: "timeout" });
   }
 
   /** Applies one entry at a time, until none is left. */
@@ -161,16 +163,33 @@ Deno.test("tokens take turns, and so do the connections of each", () => {
   assertEquals(counts, [32, 30, 60]);
 });
 
-Deno.test("a small write waits for no costly one, unless its socket has sent that", () => {
-  const [subject, pipeline, connection] = [new Subject({ entriesMax: 9 }), socket(), {}];
-  const value = new Uint8Array(2 ** 20);
-  const put = { kind: "put", key: "k" as Key, value, encoding: "bytes" } as const;
-  const costly: Command = { kind: "commit", operations: [put] };
-  subject.send("big1 big2", costly, pipeline);
-  subject.send("big3", costly, { connection });
-  subject.write("behind", pipeline);
-  subject.write("beside", { connection });
-  assertEquals(subject.proposed, ["big1", "beside"]);
+const costlyPut = (sizeBytes: number): Command => ({
+  kind: "commit",
+  operations: [{
+    kind: "put",
+    key: "k" as Key,
+    value: new Uint8Array(sizeBytes),
+    encoding: "bytes",
+  }],
+});
+
+Deno.test("a small write waits for no costly one, unless its connection has sent that", () => {
+  for (const sending of [socket(), { connection: {} }]) {
+    const subject = new Subject();
+    subject.send("big1 big2", costlyPut(2 ** 20), sending);
+    subject.write("behind", sending);
+    subject.write("beside", { connection: {} });
+    assertEquals(subject.proposed, ["big1", "beside"]);
+  }
+});
+
+Deno.test("a costly write does not overtake the small ones of its connection", () => {
+  const [subject, sending] = [new Subject(), { connection: {} }];
+  subject.write("a b c", sending);
+  subject.send("big", costlyPut(8_000), sending);
+  subject.write("d", sending);
+  subject.applyAll();
+  assertEquals(subject.proposed, ["a", "b", "c", "big", "d"]);
 });
 
 Deno.test("a command of the node itself passes", () => {
@@ -191,26 +210,17 @@ Deno.test("a write whose time runs out in the queue is never proposed", () => {
   assertEquals(subject.ended, ["a", "hasty overloaded not_applied", "b", "patient"]);
 });
 
-Deno.test("a write is dropped once its result would come too late", () => {
-  const subject = new Subject({ entriesMax: 1 });
-  subject.write("a b");
-  subject.write("late", { timeoutMs: 2_000 });
-  subject.pass(1_400);
+Deno.test("a write of a burst waits for all of its time, and one in a standing queue for half", () => {
+  const [subject, sending] = [new Subject({ writesMax: 1 }), { connection: {} }];
+  subject.write("a burst", sending);
+  subject.pass(2_500);
+  subject.write("standing", sending);
+  subject.pass(2_499);
+  subject.write("fresh", sending);
   subject.apply("a");
-  subject.pass(400);
-  subject.apply("b");
-  assertEquals(subject.ended, ["a", "b", "late overloaded not_applied"]);
-});
-
-Deno.test("short timeouts let no more writes into the log", () => {
-  const subject = new Subject();
-  subject.write("a b", { timeoutMs: 50 });
-  subject.write("c");
-  subject.timeOut("a");
-  subject.pass(999);
-  assertEquals(subject.proposed, ["a", "b"]);
   subject.pass(1);
-  assertEquals(subject.proposed, ["a", "b", "c"]);
+  subject.applyAll();
+  assertEquals(subject.ended, ["a", "burst", "standing overloaded not_applied", "fresh"]);
 });
 
 Deno.test("waiting writes are bounded by bytes, and a full queue still takes another token's", async () => {
@@ -268,27 +278,6 @@ Deno.test("renewals go on while a leader commits nothing, and writes do not", ()
   assertEquals(subject.proposed.length, 6);
 });
 
-Deno.test("repeats of one token share an entry until that is proposed", () => {
-  const subject = new Subject();
-  subject.renew("first second waiting repeat", 1);
-  subject.renew("foreign", 1, { token: "other" });
-  subject.renew("hasty", 1, { token: "other", timeoutMs: 1_000 });
-  subject.applyAll();
-  assertEquals(subject.proposed, ["first", "second", "waiting", "foreign", "hasty"]);
-  assertEquals(subject.ended, ["first", "second", "waiting", "repeat", "foreign", "hasty"]);
-});
-
-Deno.test("a repeat shares no entry with a renewal whose time is nearly over", () => {
-  const subject = new Subject();
-  subject.replica.leaderId = null;
-  subject.renew("first second old", 1);
-  subject.pass(4_900);
-  subject.renew("new", 1);
-  subject.pass(100);
-  subject.applyAll();
-  assertEquals(subject.ended, ["old no_leader not_applied", "first", "second", "new"]);
-});
-
 Deno.test("a node that is about to stop proposes the writes that wait, and lets no more wait", () => {
   const subject = new Subject();
   subject.write("a b c");
@@ -299,31 +288,22 @@ Deno.test("a node that is about to stop proposes the writes that wait, and lets 
   assertEquals(subject.queue.drain(), true);
 });
 
-Deno.test("a renewal with a request key has an entry of its own", () => {
-  const subject = new Subject();
-  subject.renew("first second waiting", 1);
-  subject.send("keyed", { kind: "lease_keep_alive", lease: 1, once: { idempotencyKey: "k" } });
-  subject.renew("plain", 1);
-  subject.applyAll();
-  assertEquals(subject.proposed.slice(2), ["waiting", "keyed", "plain"]);
-});
-
 Deno.test("among many, a renewal is held for a heartbeat, and answered once it is applied", () => {
   const subject = new Subject();
   subject.gatherCrowd();
-  subject.renew("a", 1, { connection: {} });
+  subject.renew("a", 1, { connection: subject.regular });
   subject.pass(HEARTBEAT_MS - 1);
-  subject.renew("b", 2, socket());
   assertEquals(subject.proposed, []);
   subject.pass(1);
-  assertEquals([subject.proposed, subject.ended], [["a", "b"], []]);
+  assertEquals([subject.proposed, subject.ended], [["a"], []]);
   assertEquals(subject.clock.timerCount, 0);
 });
 
 Deno.test("the renewals of a few clients are not held", () => {
   const subject = new Subject();
+  const connections = Array.from({ length: 10 }, () => ({}));
   for (let lease = 1; lease <= 100; lease++) {
-    subject.renew(`r${lease}`, lease, { connection: {} });
+    subject.renew(`r${lease}`, lease, { connection: connections[lease % 10] });
     assertEquals(subject.proposed.length, lease);
     subject.applyAll();
     subject.pass(HEARTBEAT_MS / 2);
@@ -334,6 +314,7 @@ const URGENT: Record<string, { term?: LeaseTerm | null; sending?: Sending }> = {
   "its lease has less than half of its time": { term: { ttlMs: 60_000, leftMs: 29_000 } },
   "its lease has few heartbeats left": { term: { ttlMs: 1_000, leftMs: 900 } },
   "the time of its lease is unknown": { term: null },
+  "it is the first of its connection": { sending: { connection: {} } },
   "its request has little time": { sending: { timeoutMs: 500 } },
 };
 
@@ -342,13 +323,14 @@ for (const [reason, { term, sending }] of Object.entries(URGENT)) {
     const subject = new Subject();
     subject.gatherCrowd();
     if (term !== undefined) subject.term = term;
-    subject.renew("urgent", 1, { connection: {}, ...sending });
+    subject.renew("urgent", 1, { connection: subject.regular, ...sending });
     assertEquals(subject.proposed, ["urgent"]);
   });
 }
 
 Deno.test("a client that renews one lease after the other is held once", () => {
-  const [subject, connection] = [new Subject(), {}];
+  const subject = new Subject();
+  const connection = subject.regular;
   subject.gatherCrowd();
   subject.renew("first", 1, { connection });
   subject.pass(HEARTBEAT_MS);
@@ -362,7 +344,7 @@ Deno.test("a client that renews one lease after the other is held once", () => {
 Deno.test("a write takes the held renewals along, ahead of itself", () => {
   const subject = new Subject();
   subject.gatherCrowd();
-  subject.renew("held", 1, { connection: {} });
+  subject.renew("held", 1, { connection: subject.regular });
   subject.write("write");
   assertEquals([subject.proposed, subject.clock.timerCount], [["held", "write"], 0]);
 });

@@ -1,10 +1,8 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { until } from "../../support/harness/until.ts";
-import {
-  PROPOSED_COST_MAX,
-  type QueuedWrite,
-  WriteQueue,
-} from "../../../server/flow/write_queue.ts";
+import { PROPOSED_COST_MAX } from "../../../server/flow/limits.ts";
+import { type QueuedWrite, WriteQueue } from "../../../server/flow/mod.ts";
+import { heavy } from "../../support/heavy.ts";
 import { hostWithClock } from "../../support/host.ts";
 
 /** A queue of numbered writes. Those of one number are copies. */
@@ -20,12 +18,17 @@ class Subject {
     copies: { hashOf: ([id]) => id || null, isCopy: () => true },
   });
 
+  passes(connection: QueuedWrite["connection"]): boolean {
+    return this.queue.maybePass(1, connection) !== null;
+  }
+
   add(ids: readonly number[], write: Partial<QueuedWrite> = {}): void {
     for (const id of ids) {
       this.queue.add({
         payload: Uint8Array.of(id),
         cost: PROPOSED_COST_MAX,
-        client: undefined,
+        connection: undefined,
+        owner: "",
         deadlineMs: 100,
         propose: (onEnd) => {
           this.proposed.push(id);
@@ -40,22 +43,22 @@ class Subject {
 
 Deno.test("clients share the log by cost, and each keeps its order", () => {
   const [subject, client] = [new Subject(), { pendingBytes: 0 }];
-  subject.add([1, 2, 3], { client });
-  assertEquals([client, { ...client }, undefined].map((each) => subject.queue.passes(1, each)), [
+  subject.add([1, 2, 3], { connection: client });
+  assertEquals([client, { ...client }, undefined].map((each) => subject.passes(each)), [
     false,
     true,
     true,
   ]);
-  subject.add([4], { client, cost: 1 });
+  subject.add([4], { connection: client, cost: 1 });
   subject.add([5]);
   subject.add([6], { cost: 100 });
   assertEquals(subject.proposed, [1]);
   for (const end of subject.ends) end();
-  assertEquals([subject.proposed, subject.queue.passes(1, client)], [[1, 6, 2, 5, 3, 4], true]);
+  assertEquals([subject.proposed, subject.passes(client)], [[1, 6, 2, 5, 3, 4], true]);
 });
 
 Deno.test("cheap writes of a client with a megabyte of them under way take their turn", () => {
-  assertEquals(new Subject().queue.passes(1, { pendingBytes: 1_000_000 }), false);
+  assertEquals(new Subject().passes({ pendingBytes: 1_000_000 }), false);
 });
 
 Deno.test("a copy is proposed while its original is pending", () => {
@@ -68,10 +71,10 @@ Deno.test("a copy is proposed while its original is pending", () => {
 
 Deno.test("a write that waits too long, or at a node that stops, is never proposed", () => {
   const subject = new Subject();
-  for (const id of [1, 2, 3, 4]) subject.add([id], { deadlineMs: id });
-  subject.nowMs = 2;
+  for (const id of [1, 2, 3, 4]) subject.add([id], { deadlineMs: 100 * id });
+  subject.nowMs = 200;
   subject.queue.advance();
-  [subject.nowMs, subject.replica.leaderId] = [3, null];
+  [subject.nowMs, subject.replica.leaderId] = [300, null];
   subject.queue.advance();
   subject.queue.stop();
   subject.ends[0]!();
@@ -100,8 +103,7 @@ Deno.test("at most 64 MiB of writes wait", () => {
 
 Deno.test("a client passes with fewer writes under way while others wait", () => {
   const subject = new Subject();
-  const passing = () =>
-    [1_000, 100_000].map((pendingBytes) => subject.queue.passes(1, { pendingBytes }));
+  const passing = () => [1_000, 100_000].map((pendingBytes) => subject.passes({ pendingBytes }));
   assertEquals(passing(), [true, true]);
   subject.add([1, 2]);
   assertEquals(passing(), [true, false]);
@@ -125,4 +127,10 @@ Deno.test("a write times out behind others that have more time", () => {
   subject.nowMs = 100;
   subject.queue.advance();
   assertEquals(subject.rejected, ["3 overloaded not_applied"]);
+});
+
+heavy.test("an expired write is freed, although its line never gets a turn", async () => {
+  const args = ["run", "-A", "--v8-flags=--expose-gc", import.meta.resolve("./expired_writes.ts")];
+  const { stdout } = await new Deno.Command(Deno.execPath(), { args, stderr: "inherit" }).output();
+  assertEquals(new TextDecoder().decode(stdout), "100 0\n");
 });

@@ -17,11 +17,7 @@ import { listenerHandler } from "../../../server/http/adapter.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { needs } from "../../support/needs.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
-import {
-  ByteBudget,
-  HOLD_WAIT_MS_MAX,
-  UNRESERVED_BYTES,
-} from "../../../server/flow/byte_budget.ts";
+import { ByteBudget, HOLD_WAIT_MS_MAX, UNRESERVED_BYTES } from "../../../server/flow/mod.ts";
 import { ManualClock } from "../../support/host.ts";
 import { runOrThrow } from "../../../tools/run.ts";
 import { until } from "../../support/harness/until.ts";

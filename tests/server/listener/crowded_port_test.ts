@@ -5,7 +5,8 @@ import { connect } from "node:http2";
 import { text } from "node:stream/consumers";
 import { PEER_PATH } from "@raftkv/transport";
 import { Credentials } from "../../../server/auth/credentials.ts";
-import { REQUESTS_IN_A_ROUND } from "../../../server/flow/mod.ts";
+import { HANDSHAKE_COST, ROUND_COST } from "../../../server/flow/limits.ts";
+import { Admission } from "../../../server/flow/mod.ts";
 import type { IncomingConnection, Resources } from "../../../server/host/host.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { WEBSOCKET_PATH } from "../../../server/listener/client_socket.ts";
@@ -15,7 +16,6 @@ import { LISTENER_LIMITS, type ListenerOptions } from "../../../server/listener/
 import { PortReserve, RESERVE_CONNECTIONS } from "../../../server/listener/port_reserve.ts";
 import { TlsServer } from "../../../server/listener/tls_server.ts";
 import { HANDSHAKE_RECORD } from "../../../server/listener/tls_stream.ts";
-import { READS_IN_A_ROUND } from "../../../server/listener/turn_taking_stream.ts";
 import { Scheduler } from "../../../server/scheduler.ts";
 import { loadSignatures } from "../../../transport/tls/signature.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
@@ -134,9 +134,10 @@ async function allAfter(port: number, bytes: Uint8Array): Promise<string> {
   return await new Response(client.readable).text();
 }
 
-Deno.test("a full port answers a probe or a joining node, and closes its connection", async () => {
+Deno.test("a full port answers a probe, a joining node or an operator, and closes its connection", async () => {
   await using port = await serveFull();
-  for (const path of ["/livez", "/readyz", "/health", "/cluster/members"]) {
+  const ofOperators = ["/metrics", "/cluster/status", "/v1/node/clients"];
+  for (const path of ["/livez", "/readyz", "/health", "/cluster/members", ...ofOperators]) {
     const request = bytesOf(`GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`);
     const response = await allAfter(port.listener.port, request);
     assertEquals([response.slice(9, 12), response.slice(-path.length)], ["200", path]);
@@ -234,12 +235,19 @@ Deno.test("handshakes begin a few in each round, and their addresses take turns"
   const server = new TlsServer(tls.credentials, host);
   const events: string[] = [];
   const connections = [...Array(100).fill("crowd"), "peer"].map((each) => stalling(each, events));
-  const accepted = connections.map((each) => server.accept(each, { offersHttp2: true }));
+  const admission = new Admission(host);
+  const accepted = connections.map(({ stream, remoteAddress: address }) => {
+    const admit = (cost: number) => admission.admit({ credential: "", address }, cost);
+    return server.accept(stream, { offersHttp2: true, admit });
+  });
   await until("the first round", () => events.length > 0);
-  assertEquals(events.splice(0), Array(8).fill("crowd begins"));
+  assertEquals(
+    events.splice(0),
+    Array(Math.ceil(ROUND_COST / HANDSHAKE_COST)).fill("crowd begins"),
+  );
   runSlice();
   await until("the second round", () => events.length > 0);
-  assertEquals(events.splice(0), ["crowd begins", "peer begins"]);
+  assertEquals(events.slice(0, 2), ["crowd begins", "peer begins"]);
   for (const { stream } of connections) stream.close();
   while (runSlice());
   await Promise.allSettled(accepted);
@@ -291,73 +299,7 @@ Deno.test("a renewal does not overtake a grant on its HTTP/2 connection", async 
   assertEquals(port.seen.paths, paths);
 });
 
-/** Opens a port that has begun as many requests as it does at once. */
-async function serveBusy(options: Partial<ListenerOptions> = {}) {
-  const { host, runSlice } = hostAtRest();
-  const port = serve({ host, ...options });
-  const get = async (path: string) =>
-    (await rawExchange(port.listener.port, head(`GET ${path}`))).status;
-  for (let count = 0; count < REQUESTS_IN_A_ROUND; count++) await get("/");
-  port.seen.paths.length = 0;
-  return { ...port, get, clock: host.clock, runSlice };
-}
-
-Deno.test("requests beyond those of a round wait for a slice, and probes and renewals do not", async () => {
-  await using port = await serveBusy();
-  const late = port.clients.use(await rawConnect(port.listener.port));
-  await writeAll(late, bytesOf("GET /late HTTP/1.1\r\nHost: x\r\n\r\n"));
-  for (const path of URGENT_PATHS) assertEquals(await port.get(path), 200);
-  assertEquals(port.seen.paths, URGENT_PATHS);
-  await until("the request to wait", port.runSlice);
-  await until("its turn", () => port.seen.paths.includes("/late"));
-});
-
-Deno.test("a handler learns how long its request has waited, and a cancelled one never begins", async () => {
-  const waits: unknown[] = [];
-  await using port = await serveBusy({
-    handle: ({ path, waitedMs }) => {
-      if (path !== "/") waits.push([path, waitedMs]);
-      return ok("");
-    },
-  });
-  const client = port.clients.use(await rawConnect(port.listener.port));
-  const get = (stream: number, path: string) =>
-    frame(HEADERS, END_STREAM | END_HEADERS, stream, fieldsOf("GET", path));
-  const reset = frame(RST_STREAM, 0, 1, [0, 0, 0, CANCEL]);
-  const frames = [PREFACE, get(1, "/cancelled"), get(3, "/late"), reset, get(5, "/livez")];
-  await writeAll(client, Uint8Array.from(frames.flat()));
-  await until("the probe", () => waits.length === 1);
-  port.clock.advance(300);
-  port.runSlice();
-  await until("the turn", () => waits.length === 2);
-  assertEquals(waits, [["/livez", 0], ["/late", 300]]);
-});
-
-Deno.test("a connection with waiting requests is read less often, unless it has had a renewal", async () => {
-  await using port = await serveBusy();
-  const send = async (client: Deno.TcpConn, stream: number, path: string) => {
-    const request = frame(HEADERS, END_STREAM | END_HEADERS, stream, fieldsOf("GET", path));
-    await writeAll(client, Uint8Array.from(request));
-    // By its response, the port could have read the frame.
-    await port.get("/health");
-  };
-  const renewals = () => port.seen.paths.filter((path) => path.endsWith("keepalive")).length;
-  const client = port.clients.use(await rawConnect(port.listener.port));
-  await writeAll(client, Uint8Array.from(PREFACE));
-  await client.read(new Uint8Array(1_024));
-  const timers = port.clock.timerCount;
-  await send(client, 1, "/");
-  await until("the rest", () => port.clock.timerCount > timers);
-  await send(client, 3, "/v1/leases/7/keepalive");
-  assertEquals(renewals(), 0);
-  port.clock.advance(500);
-  await until("the first renewal", () => renewals() === 1);
-  await send(client, 5, "/");
-  await send(client, 7, "/v1/leases/7/keepalive");
-  await until("the second renewal", () => renewals() === 2);
-});
-
-Deno.test("reads of clients beyond those of a round wait, and a peer's or a new probe's do not", async () => {
+Deno.test("beyond a round, a client's requests wait unless cancelled, and a peer's messages do not", async () => {
   const { host, runSlice } = hostAtRest();
   await using port = serve({ host });
   const peer = new WebSocket(`ws://127.0.0.1:${port.listener.port}${PEER_PATH}`);
@@ -375,20 +317,21 @@ Deno.test("reads of clients beyond those of a round wait, and a peer's or a new 
   const client = port.clients.use(await rawConnect(port.listener.port));
   await writeAll(client, Uint8Array.from(PREFACE));
   await client.read(new Uint8Array(1_024));
-  const send = (count: number) => {
-    const request = frame(HEADERS, END_STREAM | END_HEADERS, 2 * count + 1, fieldsOf("GET", "/"));
-    return writeAll(client, Uint8Array.from(request));
-  };
-  for (let count = 0; count < READS_IN_A_ROUND; count++) {
-    await send(count);
-    await until("the request", () => (runSlice(), port.seen.paths.length > count));
-  }
+  const get = (at: number, path: string) =>
+    frame(HEADERS, END_STREAM | END_HEADERS, 2 * at + 1, fieldsOf("GET", path));
+  const burst = Array.from({ length: ROUND_COST }, (_, at) => get(at, "/"));
+  await writeAll(client, Uint8Array.from(burst.flat()));
+  await until("the burst to fill the round", runSlice);
+  await until("its end", () => (runSlice(), port.seen.paths.length === ROUND_COST));
 
-  await send(READS_IN_A_ROUND);
+  const reset = frame(RST_STREAM, 0, 2 * ROUND_COST + 1, [0, 0, 0, CANCEL]);
+  const frames = [get(ROUND_COST, "/cancelled"), reset, get(ROUND_COST + 1, "/late")];
+  await writeAll(client, Uint8Array.from(frames.flat()));
   peer.send(Uint8Array.of(1));
   await until("the peer's message", () => port.seen.messages === 1);
-  assertEquals((await rawExchange(port.listener.port, head("GET /livez"))).status, 200);
-  assertEquals(port.seen.paths.slice(READS_IN_A_ROUND), ["/livez"]);
-
-  await until("the read's turn", () => (runSlice(), port.seen.paths.at(-1) === "/"));
+  await until("the read's turn", runSlice);
+  assertEquals(port.seen.paths.length, ROUND_COST);
+  await until("the request's turn", runSlice);
+  await until("the request", () => port.seen.paths.length > ROUND_COST);
+  assertEquals(port.seen.paths.slice(ROUND_COST), ["/late"]);
 });

@@ -5,6 +5,9 @@ import type { HttpHandler } from "../../../server/listener/message.ts";
 import { Connections } from "../../../server/listener/connection.ts";
 import { Http1Connection } from "../../../server/listener/http1/connection.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
+import { REQUEST_COST, ROUND_COST, SLICE_COST } from "../../../server/flow/limits.ts";
+import { Admission } from "../../../server/flow/mod.ts";
+import { AdmittedStream } from "../../../server/listener/admitted_stream.ts";
 import { until } from "../../support/harness/until.ts";
 import { ok } from "../../support/harness/raw_http.ts";
 import type { ByteStream } from "../../../server/host/host.ts";
@@ -23,8 +26,11 @@ async function writesAfter(reads: string[], handle: HttpHandler): Promise<readon
     close: () => {},
   };
   const clock = { nowMs: 0, dateText: "today" };
-  await new Http1Connection(stream, { host: systemHost, handle, limits: LISTENER_LIMITS, clock })
-    .serve();
+  const admission = new Admission(systemHost);
+  const admit = (cost: number) => admission.admit({ credential: "", address: "" }, cost);
+  const options = { host: systemHost, handle, limits: LISTENER_LIMITS, clock, admit };
+  await new Http1Connection(new AdmittedStream(stream, admit), options).serve();
+  admission.close();
   return writes;
 }
 
@@ -38,8 +44,8 @@ Deno.test("a client that never has to wait lets other work run", async () => {
   let handled = 0;
   let handledBefore = Infinity;
   systemHost.scheduler.defer(() => handledBefore = handled, "prompt");
-  await writesAfter(Array(200).fill(request("GET /")), () => ok(`${handled++}`));
-  assert(handledBefore <= 32, `${handledBefore}`);
+  await writesAfter(Array(20).fill(request("GET /").repeat(100)), () => ok(`${handled++}`));
+  assert(handledBefore <= ROUND_COST / REQUEST_COST, `${handledBefore}`);
 });
 
 Deno.test("no response has a header of the one before it", async () => {
@@ -113,10 +119,10 @@ Deno.test("clients that are due together are let go in several turns", async () 
   await connections.close(0);
 });
 
-Deno.test("a pipeline of large responses lets other work run after each", async () => {
+Deno.test("a pipeline of large responses lets other work run after a round", async () => {
   let handled = 0;
   let handledBefore = Infinity;
   systemHost.scheduler.defer(() => handledBefore = handled, "prompt");
-  await writesAfter([request("GET /").repeat(5)], () => ok(`${handled++}`.repeat(70_000)));
-  assertEquals([handledBefore, handled], [1, 5]);
+  await writesAfter([request("GET /").repeat(20)], () => ok(`${handled++}`.repeat(70_000)));
+  assertEquals([handledBefore, handled], [1 + ROUND_COST / SLICE_COST, 20]);
 });

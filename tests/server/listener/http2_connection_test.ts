@@ -8,6 +8,8 @@ import { connect } from "node:http2";
 import { json } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
 import type { HttpHandler } from "../../../server/listener/message.ts";
+import { REQUEST_COST, ROUND_COST } from "../../../server/flow/limits.ts";
+import { Admission } from "../../../server/flow/mod.ts";
 import { HpackDecoder } from "../../../server/listener/http2/hpack.ts";
 import { Http2Connection } from "../../../server/listener/http2/connection.ts";
 import { ERROR, FLAG, FRAME } from "../../../server/listener/http2/frames.ts";
@@ -48,13 +50,16 @@ async function answersTo(parts: number[][], handle = echo, isDone = () => true):
     closeWrite: () => Promise.resolve(),
     close: () => {},
   };
+  const admission = new Admission(systemHost);
   const options = {
     host: systemHost,
     handle,
     limits: LISTENER_LIMITS,
     clock: { nowMs: 0, dateText: "today" },
+    admit: (cost: number) => admission.admit({ credential: "", address: "" }, cost),
   };
   await new Http2Connection(socket, options).serve(Uint8Array.from(PREFACE.slice(18)));
+  admission.close();
   const frames: string[] = [];
   for (let rest = Buffer.concat(writes); rest.length > 0;) {
     const payload = rest.subarray(9, 9 + rest.readUIntBE(0, 3));
@@ -155,7 +160,7 @@ Deno.test("all requests of a burst get their responses, but not in one turn", as
     return echo(request);
   };
   assertEquals((await answersTo([times(300, get)], counting, () => handled === 300)).length, 600);
-  assertEquals(await inFirstTurn.promise, 64);
+  assertEquals(await inFirstTurn.promise, ROUND_COST / REQUEST_COST);
 });
 
 Deno.test("four large responses are made at a time, and the next when one has left", async () => {

@@ -146,15 +146,3 @@ Deno.test("a flood of small frames behind a large one is read to its end", async
   await promise;
   assertEquals([count, incoming.waitingUnits], [FLOOD + 1, 0]);
 });
-
-Deno.test("while the frames of very many sockets wait, a renewal starts at once", async () => {
-  const read: unknown[] = [];
-  const options = {
-    intake: { maybeTake: () => false },
-    onMessage: (message: unknown) => read.push(message),
-  };
-  incomingWith(options).push('{"op":"put"}');
-  incomingWith(options).push('{"op":"leaseKeepAlive"}');
-  assertEquals(read, [{ op: "leaseKeepAlive" }]);
-  await until("the other frame", () => read.length === 2);
-});

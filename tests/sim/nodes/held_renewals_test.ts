@@ -21,6 +21,8 @@ slow.test("held renewals share their writes, and outlast the death of the leader
       leases.push(await clients.use(connect(options)).lease({ ttl: TTL_SECONDS }));
     }
 
+    // The first renewal of a connection is never held.
+    await world.sleep(TTL_SECONDS * 1_000 / 2);
     const lastIndex = () => leader.run!.node!.service.status().commitIndex;
     const firstIndex = lastIndex();
     let diskOperations = 0;

@@ -2,13 +2,13 @@
 
 import { assertEquals } from "@std/assert";
 import { connect } from "@raftkv/client";
-import { READS_IN_A_ROUND } from "../../../server/listener/turn_taking_stream.ts";
+import { ROUND_COST, TURN_COST_MIN } from "../../../server/flow/limits.ts";
 import { EtcdClient } from "../../../sim/nodes/clients/etcd_client.ts";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
 import { slow } from "../../support/needs.ts";
 import { withThreeNodes } from "./three_nodes.ts";
 
-const WRITERS = 4 * READS_IN_A_ROUND;
+const WRITERS = 3 * ROUND_COST / TURN_COST_MIN;
 const WRITES = 8;
 
 slow.test("while reads wait for their turn, each write is applied once, and leases and leader stay", () =>

@@ -29,3 +29,27 @@ slow.test("a burst of 2,000 writes at a follower succeeds on disks whose syncs t
     );
     assertEquals(new Set(await Promise.all(writes)).size, 2_000);
   }, { ...USUAL_SIZES, workMs: 0.05 }));
+
+slow.test("a burst of 6,000 writes succeeds in order at a round trip of 200 ms", () =>
+  withThreeNodes(async ({ members, leader, network }, { operator }) => {
+    const { url } = [...members].find((machine) => machine !== leader)!;
+    for (const { address } of members) network.delaysMs.set(address, 50);
+    await Promise.all(Array.from({ length: 50 }, async () => {
+      const client = new EtcdClient(operator.programFor([url], 5_000));
+      const writes = Array.from({ length: 120 }, (_, at) => client.put("liveness/k", at));
+      const revisions = await Promise.all(writes);
+      assertEquals(revisions, revisions.toSorted((a, b) => a - b));
+    }));
+  }, { ...USUAL_SIZES, workMs: 0.02 }));
+
+slow.test("a burst succeeds with a tenth of its time to spare", () =>
+  withThreeNodes(async ({ members, leader, network, world }, { operator }) => {
+    for (const { address } of members) network.delaysMs.set(address, 50);
+    const burst = (timeoutMs: number) => {
+      const client = new EtcdClient(operator.programFor([leader!.url], timeoutMs));
+      return Promise.all(Array.from({ length: 2_000 }, (_, at) => client.put("liveness/k", at)));
+    };
+    const startMs = world.nowMs;
+    await burst(60_000);
+    assertEquals(new Set(await burst(Math.ceil(1.1 * (world.nowMs - startMs)))).size, 2_000);
+  }, { ...USUAL_SIZES, workMs: 0.002 }));

@@ -1,44 +1,33 @@
-// The writes of one kind in the queue: those that wait, and a count of those under way.
+// A priority class of the write queue: the writes that wait, and the cost of those under way.
 
-import { type Turn, Turns } from "./turns.ts";
+import { FairQueue, type Turn } from "./fair_queue.ts";
 
 /** The writes of one connection, which leave in their order. */
 export interface Line<Write> {
   readonly writes: Write[];
-}
-
-/** The cost of the writes that were proposed, and have no result yet. */
-export interface UnderWay {
-  cost: number;
-}
-
-/** The limits of a lane. */
-export interface WriteLaneOptions {
-  /** Returns the allowance. */
-  readonly costMax: () => number;
-  /** The size of the waiting writes from which on it refuses further ones. */
-  readonly bytesMax: number;
-  readonly writesInATurn: number;
+  /** The time since which it has not been empty. */
+  readonly sinceMs: number;
 }
 
 /** Lines take turns while the writes under way cost less than an allowance. */
-export class WriteLane<Write extends Turn> {
-  /** A write that ends subtracts its cost from the object that it was added to. */
-  underWay: UnderWay = { cost: 0 };
-  /** Most writes of a line that go in one turn. */
-  readonly writesInATurn: number;
-  /** The line of each connection that has one in this lane alone. */
-  readonly lines = new Map<object, Line<Write>>();
-  readonly #costMax: () => number;
+export class PriorityClass<Write extends Turn> {
+  readonly #costMax: number;
   readonly #bytesMax: number;
-  readonly #turns = new Turns<Turn & { readonly line: Line<Write> }>();
+  readonly #turns = new FairQueue<Turn & { readonly line: Line<Write> }>();
   readonly #bytesOf = new Map<string, number>();
   #bytes = 0;
+  /** A write that ends subtracts its cost from the object that it was added to. */
+  #underWay = { cost: 0 };
 
-  constructor({ costMax, bytesMax, writesInATurn }: WriteLaneOptions) {
-    this.writesInATurn = writesInATurn;
+  /** Takes the allowance, and the limit for the size of the waiting writes. */
+  constructor(costMax: number, bytesMax: number) {
     this.#costMax = costMax;
     this.#bytesMax = bytesMax;
+  }
+
+  /** Whether any line waits for a turn in this class. */
+  get hasLines(): boolean {
+    return !this.#turns.isEmpty;
   }
 
   /** Whether no write waits. */
@@ -48,15 +37,22 @@ export class WriteLane<Write extends Turn> {
 
   /** Whether a further write may be proposed. */
   get hasRoom(): boolean {
-    return this.underWay.cost < this.#costMax();
+    return this.#underWay.cost < this.#costMax;
+  }
+
+  /** Counts a write as under way, and returns the function to call at its end. */
+  begin(cost: number): () => void {
+    const underWay = this.#underWay;
+    underWay.cost += cost;
+    return () => void (underWay.cost -= cost);
   }
 
   /** Stops counting the writes that are under way. */
   renewAllowance(): void {
-    this.underWay = { cost: 0 };
+    this.#underWay = { cost: 0 };
   }
 
-  /** Counts a write as waiting, unless the lane is full. An owner with little in it may exceed the limit. */
+  /** Counts a write as waiting, unless the class is full. An owner with little in it may exceed the limit. */
   maybeAdmit(owner: string, sizeBytes: number): boolean {
     const ownBytes = (this.#bytesOf.get(owner) ?? 0) + sizeBytes;
     const reserveBytes = ownBytes <= this.#bytesMax / 16 ? this.#bytesMax / 4 : 0;
@@ -74,16 +70,15 @@ export class WriteLane<Write extends Turn> {
     else this.#bytesOf.set(owner, ownBytes);
   }
 
-  /** Gives a line a turn for its first writes. */
+  /** Gives a line a turn for its first write. */
   schedule(line: Line<Write>): void {
     const { owner, cost } = line.writes[0]!;
-    const count = Math.min(line.writes.length, this.writesInATurn);
-    this.#turns.add({ owner, cost: count * cost, line });
+    this.#turns.add({ owner, cost, line });
   }
 
   /** Returns the line whose turn it is. Its writes may have left meanwhile. */
-  nextLine(): Line<Write> | undefined {
-    return this.#turns.take()?.line;
+  nextLine(): Line<Write> {
+    return this.#turns.take()!.line;
   }
 
   /** Drops the turns of lines whose writes have left. */

@@ -1,24 +1,28 @@
-// Turns by self-clocked fair queueing (Golestani, 1994). An item's turn comes at the virtual time at
+// Self-clocked fair queueing (Golestani, 1994). An item's turn comes at the virtual time at
 // which it would end if all were served at once. So equal shares are shares of the cost, and a cheap
 // item goes before a costly one that came with it.
 
-/**
- * The small requests of one connection that go in one turn. They mostly end together, and their responses
- * then share a write to the socket, which costs as much as the rest of a response.
- */
-export const REQUESTS_IN_A_TURN = 32;
+/** A client. Its credential is empty until it has shown one. */
+export interface Sender {
+  readonly credential: string;
+  readonly address: string;
+}
+
+/** Returns the name of those with whom a client shares a turn. */
+export function ownerOf({ credential, address }: Sender): string {
+  return credential || address;
+}
 
 /** Something that waits for a turn. */
 export interface Turn {
-  /** The name of those with whom it shares a turn. */
   readonly owner: string;
   readonly cost: number;
 }
 
 /** Owners take turns, and so do the items of each owner. */
-export class Turns<Item extends Turn> {
-  readonly #owners = new FairQueue<string>();
-  readonly #itemsOf = new Map<string, FairQueue<Item>>();
+export class FairQueue<Item extends Turn> {
+  readonly #owners = new FinishHeap<string>();
+  readonly #itemsOf = new Map<string, FinishHeap<Item>>();
 
   get isEmpty(): boolean {
     return this.#itemsOf.size === 0;
@@ -27,7 +31,7 @@ export class Turns<Item extends Turn> {
   add(item: Item): void {
     let items = this.#itemsOf.get(item.owner);
     if (items === undefined) {
-      this.#itemsOf.set(item.owner, items = new FairQueue());
+      this.#itemsOf.set(item.owner, items = new FinishHeap());
       this.#owners.add(item.owner, item.cost);
     }
     items.add(item, item.cost);
@@ -63,7 +67,7 @@ interface Place<Item> {
 }
 
 /** A binary heap of items, by the virtual time of their end. */
-class FairQueue<Item> {
+class FinishHeap<Item> {
   #heap: Place<Item>[] = [];
   #virtualTime = 0;
   #arrivals = 0;

@@ -1,16 +1,16 @@
 import { assertEquals } from "@std/assert";
 import fc from "fast-check";
-import { type Turn, Turns } from "../../../server/flow/turns.ts";
+import { FairQueue, type Turn } from "../../../server/flow/fair_queue.ts";
 
 type Item = Turn & { readonly name: string };
 
-function turnsOf(items: readonly Item[]): Turns<Item> {
-  const turns = new Turns<Item>();
+function turnsOf(items: readonly Item[]): FairQueue<Item> {
+  const turns = new FairQueue<Item>();
   for (const item of items) turns.add(item);
   return turns;
 }
 
-function drain(turns: Turns<Item>): string[] {
+function drain(turns: FairQueue<Item>): string[] {
   const names: string[] = [];
   while (!turns.isEmpty) names.push(turns.take()!.name);
   return names;

@@ -1,34 +1,25 @@
-// Lets the connections of clients take turns with what they have read.
+// Subjects the bytes of a connection to admission control, before any protocol decodes them.
 //
 // Deno 2.9 completes at most 128 reads and writes in a round, and reverses the order of those that are
 // left. While such a backlog lasts, the sockets in its middle are never read, even a peer's or one with a
 // renewal. So once many reads end in a round, further readers wait here, in a fair order. The rounds then
 // stay short, and the runtime keeps no backlog.
 
-import type { Intake } from "../flow/mod.ts";
+import { BYTES_PER_COST, READ_COST } from "../flow/limits.ts";
+import type { Admit } from "../flow/mod.ts";
 import type { ByteStream } from "../host/host.ts";
-import type { ClientConnection } from "../monitor/client_monitor.ts";
-
-/**
- * The reads of clients that go on at once in a round: half of the runtime's limit, which writes share. It
- * holds in every round, because a backlog that is tolerated for a moment outlasts that moment.
- */
-export const READS_IN_A_ROUND = 64;
-
-/** The waiting reads that go on in one slice. Fewer would split writes into smaller and costlier batches. */
-export const READS_IN_A_SLICE = 128;
 
 /** The bytes of an accepted connection. At most one read of it waits, and further bytes stay in its socket. */
-export class TurnTakingStream implements ByteStream {
-  /** Null until the connection has proved to be a client's. A peer or a new probe never waits. */
-  client: ClientConnection | null = null;
+export class AdmittedStream implements ByteStream {
+  /** Whether it has become a link between peers, whose reads never wait. */
+  isPeer = false;
   readonly #raw: ByteStream;
-  readonly #intake: Intake;
+  readonly #admit: Admit;
   #isClosed = false;
 
-  constructor(raw: ByteStream, intake: Intake) {
+  constructor(raw: ByteStream, admit: Admit) {
     this.#raw = raw;
-    this.#intake = intake;
+    this.#admit = admit;
   }
 
   read(space: Uint8Array): Promise<number | null> {
@@ -49,9 +40,10 @@ export class TurnTakingStream implements ByteStream {
   }
 
   readonly #inTurn = (sizeBytes: number | null): Promise<number | null> | number | null => {
-    const { client } = this;
-    if (client === null || sizeBytes === null || this.#intake.maybeTake()) return sizeBytes;
-    return this.#intake.acquire(client.credential || client.address, client).then(() => {
+    if (this.isPeer || sizeBytes === null) return sizeBytes;
+    const turn = this.#admit(READ_COST + sizeBytes / BYTES_PER_COST);
+    if (turn === null) return sizeBytes;
+    return turn.then(() => {
       if (this.#isClosed) throw CLOSED;
       return sizeBytes;
     });

@@ -1,0 +1,80 @@
+// The limits of admission control, and the relations between them. Those that follow from a node's
+// memory are in ../config/memory_limits.ts.
+
+import { invariant, LIMITS } from "@raftkv/core";
+import { FORWARDED_REQUESTS_MAX } from "@raftkv/core/internal";
+
+// The thread. Reads are cheap beside requests, since a read may bring a renewal, and nobody sees the age
+// of the requests that wait in a socket.
+
+/**
+ * The small requests of one connection that go in one turn. They mostly end together, and their responses
+ * then share a write to the socket, which costs as much as the rest of a response.
+ */
+export const REQUESTS_IN_A_TURN = 16;
+/** The cost of a read from a socket, without its bytes. */
+export const READ_COST = 1;
+/** The bytes of a read that cost as much again. */
+export const BYTES_PER_COST = 1_024;
+/** The cost of starting a small request, some 50 µs. */
+export const REQUEST_COST = 4 * READ_COST;
+/** The cost of a TLS handshake, without its reads. */
+export const HANDSHAKE_COST = 8 * REQUEST_COST;
+/** The waiting cost that one slice of the scheduler admits. A larger slice delays the peers' messages. */
+export const SLICE_COST = REQUESTS_IN_A_TURN * REQUEST_COST;
+/** The cost that a node admits at once in a round of the event loop. */
+export const ROUND_COST = 6 * SLICE_COST;
+/** The least that a turn counts in a round. */
+export const TURN_COST_MIN = REQUEST_COST;
+/** The surcharge for a connection that waits already. Its requests then gather, and share a read. */
+export const BACKLOG_COST = SLICE_COST / 8;
+/** Deno 2.9 completes this many reads and writes in a round. */
+const RUNTIME_OPERATIONS_MAX = 128;
+
+invariant(
+  ROUND_COST / TURN_COST_MIN < RUNTIME_OPERATIONS_MAX,
+  "a round leaves no backlog of reads",
+);
+invariant(SLICE_COST / READ_COST <= RUNTIME_OPERATIONS_MAX, "a slice leaves no backlog of reads");
+invariant(HANDSHAKE_COST <= SLICE_COST, "a handshake fits in a slice");
+
+// Requests under way.
+
+/** Most requests of an HTTP/2 connection that are handled, or whose response is unsent. */
+export const HANDLERS_MAX = 8 * REQUESTS_IN_A_TURN;
+/** The further handlers that its probes and renewals have. */
+export const URGENT_HANDLERS_MAX = 2 * REQUESTS_IN_A_TURN;
+/** Most small writes that a node has under way. A burst must not need many round trips or syncs. */
+export const SMALL_WRITES_MAX = 8_000;
+/** Most renewals that it has under way. */
+export const RENEWALS_MAX = 1_000;
+/** The highest cost of a small write, in the unit of `writeCostOf`. */
+export const SMALL_COST_MAX = 10;
+/** The cost of an entry and its response, whatever it writes. */
+export const ENTRY_COST = 16;
+/** A node proposes no further costly write while those without a result cost this much. */
+export const PROPOSED_COST_MAX = 128 * ENTRY_COST;
+
+invariant(
+  SMALL_WRITES_MAX + RENEWALS_MAX + PROPOSED_COST_MAX / ENTRY_COST < FORWARDED_REQUESTS_MAX,
+  "a follower can forward all writes that it has under way",
+);
+
+// Bytes.
+
+/** A request up to this size takes no budget, and is parsed at once. A head may be as large. */
+export const SMALL_REQUEST_BYTES = 16_384;
+/** A connection reads this much of a request without a reservation. */
+export const UNRESERVED_BYTES = 4 * SMALL_REQUEST_BYTES;
+/** The writes of a WebSocket that has more pending are costly together. */
+export const PIPELINE_BYTES_MAX = 16 * SMALL_REQUEST_BYTES;
+/** The size of the waiting writes of one priority class. */
+export const WAITING_BYTES_MAX = 67_108_864;
+/** A waiting write counts with at least this size, for the memory of its request. */
+export const WAITING_BYTES_MIN = 1_024;
+/** The large gRPC calls in work. They fit in the smallest queue: etcd's clients retry no write. */
+export const LARGE_CALLS_BYTES_MAX = WAITING_BYTES_MAX / 8;
+/** The bodies that an HTTP/2 connection lets in: two of the largest, in the gateway's base64. */
+export const ADMITTED_BYTES_MAX = 4 * LIMITS.requestBytesMax;
+
+invariant(LIMITS.requestBytesMax <= LARGE_CALLS_BYTES_MAX, "the largest call gets its turn");

@@ -1,0 +1,90 @@
+import { assertEquals, assertNotEquals } from "@std/assert";
+import { ROUND_COST, SLICE_COST } from "../../../server/flow/limits.ts";
+import { Admission } from "../../../server/flow/mod.ts";
+import { ManualClock } from "../../support/host.ts";
+
+const APP = { credential: "app", address: "10.0.0.1" };
+
+/** Admission control whose slices run when the test says so. */
+class Subject {
+  readonly clock = new ManualClock();
+  readonly #admitted: string[] = [];
+  readonly #slices: (() => void)[] = [];
+  readonly admission = new Admission({
+    clock: this.clock,
+    scheduler: { defer: (slice) => this.#slices.push(slice) },
+  });
+
+  fillRound(): this {
+    for (let cost = 0; cost < ROUND_COST; cost += SLICE_COST) {
+      assertEquals(this.admission.admit(APP, SLICE_COST), null);
+    }
+    return this;
+  }
+
+  ask(name: string, { cost = SLICE_COST / 2, ...sender }: Partial<typeof APP & { cost: number }>) {
+    void this.admission.admit({ ...APP, ...sender }, cost)!.then(() => this.#admitted.push(name));
+  }
+
+  /** Runs all slices, and returns the work that each admits. */
+  async slices(): Promise<string[]> {
+    const all = [];
+    for (let slice; (slice = this.#slices.shift()) !== undefined;) {
+      slice();
+      await Promise.resolve();
+      all.push(this.#admitted.splice(0).join(" "));
+    }
+    return all;
+  }
+}
+
+Deno.test("work beyond a round waits for slices, by token or by address without one", async () => {
+  const subject = new Subject().fillRound();
+  for (const at of [1, 2, 3]) {
+    subject.ask(`flood${at}`, { credential: "flood", address: `10.0.0.${at}` });
+  }
+  subject.ask("app", {});
+  for (const at of [1, 2]) subject.ask(`open${at}`, { credential: "" });
+  assertEquals(await subject.slices(), ["flood1 app", "open1 flood2", "open2 flood3"]);
+});
+
+Deno.test("cheap work goes before costly work of its own token that came with it", async () => {
+  const subject = new Subject().fillRound();
+  subject.ask("large", { cost: SLICE_COST });
+  subject.ask("small", { cost: 1 });
+  assertEquals(await subject.slices(), ["small large"]);
+});
+
+Deno.test("a connection whose requests wait is read after an idle one of its token", async () => {
+  const subject = new Subject().fillRound();
+  const [busy, idle, order] = [{ ...APP }, { ...APP }, [] as string[]];
+  void subject.admission.admit(busy, SLICE_COST);
+  void subject.admission.admit(busy, 1)!.then(() => order.push("busy"));
+  void subject.admission.admit(idle, 1)!.then(() => order.push("idle"));
+  await subject.slices();
+  assertEquals(order, ["idle", "busy"]);
+});
+
+Deno.test("work that comes while other work waits takes its turn, also in a new round", async () => {
+  const subject = new Subject().fillRound();
+  subject.ask("first", {});
+  subject.clock.advance(1);
+  assertNotEquals(subject.admission.admit(APP, 1), null);
+  await subject.slices();
+  assertEquals(subject.admission.admit(APP, 1), null);
+});
+
+Deno.test("more work than a slice has waits for the scheduler, even on an idle node", async () => {
+  const subject = new Subject();
+  subject.ask("large", { cost: SLICE_COST + 1 });
+  assertEquals(await subject.slices(), ["large"]);
+});
+
+Deno.test("a light load never waits, and leaves no timer", () => {
+  const { clock, admission } = new Subject();
+  for (let count = 0; count < 100; count++) {
+    assertEquals(admission.admit(APP, ROUND_COST / 8), null);
+    clock.advance(1);
+    assertEquals(clock.timerCount, 0);
+  }
+});

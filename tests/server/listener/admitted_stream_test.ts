@@ -1,0 +1,27 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { BYTES_PER_COST, READ_COST } from "../../../server/flow/limits.ts";
+import { AdmittedStream } from "../../../server/listener/admitted_stream.ts";
+
+const ENDLESS = {
+  read: (space: Uint8Array) => Promise.resolve(space.length),
+  write: () => Promise.resolve(1),
+  closeWrite: () => Promise.resolve(),
+  close() {},
+};
+
+Deno.test("the cost of a read grows with its bytes", async () => {
+  const costs: number[] = [];
+  const stream = new AdmittedStream(ENDLESS, (cost) => (costs.push(cost), null));
+  for (const units of [1, 100]) await stream.read(new Uint8Array(units * BYTES_PER_COST));
+  assertEquals(costs, [READ_COST + 1, READ_COST + 100]);
+});
+
+Deno.test("a read fails if its connection is closed while it waits", async () => {
+  const turn = Promise.withResolvers<void>();
+  const stream = new AdmittedStream(ENDLESS, () => turn.promise);
+  const read = stream.read(new Uint8Array(1));
+  await Promise.resolve();
+  stream.close();
+  turn.resolve();
+  await assertRejects(() => read, Error, "closed");
+});
