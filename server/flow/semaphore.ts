@@ -51,6 +51,14 @@ export class Semaphore {
     });
   }
 
+  /** Asks for one unit. `end` gives it back or stops waiting, and must be called once. Either resolves `ready`. */
+  reserve(): { readonly ready: Promise<void>; readonly end: () => void } {
+    const { promise: ready, resolve: admit } = Promise.withResolvers<void>();
+    const waiter = { units: 1, admit };
+    this.#enqueue(waiter);
+    return { ready, end: () => this.#waiting.delete(waiter) ? admit() : this.release() };
+  }
+
   /** Gives units back. */
   release(units = 1): void {
     this.#free += units;

@@ -147,14 +147,13 @@ async function handleInTurn(
   const request = c.get("raftkv");
   const { service, caller, body } = request;
   const parsed = Promise.withResolvers<unknown>();
-  const decoding = messageOf(c.req.raw)?.decoding;
-  const turn = decoding?.acquire();
-  void Promise.allSettled([turn, parsed.promise]).then(() => decoding?.release());
+  const turn = messageOf(c.req.raw)?.decoding?.reserve();
+  void Promise.allSettled([parsed.promise]).then(turn?.end);
   const isLarge = body.length > SMALL_REQUEST_BYTES;
   try {
     return await service.budget.hold(isLarge ? body.length : 0, async () => {
       if (isLarge) await requireToken(service, caller);
-      await turn;
+      await turn?.ready;
       if (isLarge) await service.host.scheduler.pause();
       const responding = handle();
       parsed.resolve(request.parsing);

@@ -2,7 +2,6 @@
 
 import { LIMITS } from "@raftkv/core";
 import { type ApiError, FAILURES } from "@raftkv/core/api";
-import type { Semaphore, Wait } from "../flow/mod.ts";
 import { failureBody, ReplayedFailure } from "../service/calls/error_response.ts";
 
 /** The client of a request, as its connection shows it. */
@@ -18,7 +17,9 @@ export interface Client {
   /** The record of that connection, in which a node notes whose requests it carries. */
   source?: { readonly address: string; credential: string };
   /** The wait of a gRPC call for its handler. The time of any other request begins with its handler. */
-  readonly waited?: Wait | undefined;
+  waitedMs?: number;
+  /** The time for which the queue of that call had not been empty. */
+  standingMs?: number;
 }
 
 /** A request with its whole body. */
@@ -36,7 +37,9 @@ export interface HttpRequest extends Client {
   /** The error of a request that cannot be handled; null if it can. */
   readonly failure: ApiError | null;
   /** Lets one write of its connection be decoded at a time, if that serves many requests at a time. */
-  readonly decoding?: Semaphore | undefined;
+  readonly decoding?:
+    | { readonly free: number; reserve(): { ready: Promise<void>; end(): void } }
+    | undefined;
   /**
    * Sends a head before the response, and waits until the client has it. Of the response, only the body is
    * sent then. Only HTTP/2 can tell what a client has.

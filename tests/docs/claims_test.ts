@@ -12,6 +12,7 @@ const TREE = readTree(new URL("../../", import.meta.url));
 const GUARANTEES: Readonly<Record<string, string>> = {
   "Durability.": "a follower acknowledges entries only when they are durable",
   "Total order.": "every revision has its events, in the order of the keys",
+  "Order on a connection.": "keep their order, also around refused and unfinished ones",
   "Linearizable reads":
     "a paused leader is replaced, and answers no linearizable read from its past",
   "Exactly once.": "increments repeated under their key count once, whoever leads",

@@ -69,12 +69,13 @@ export class Dispatcher {
    */
   open(
     name: MethodName,
-    { caller, client: { source: connection, waited } }: { caller: Caller; client: Client },
+    { caller, client }: { caller: Caller; client: Client },
     metadata: Metadata,
   ): OpenCall {
+    const { source: connection, waitedMs = 0, standingMs = 0 } = client;
     const givenMs = timeoutMsOf(metadata.get("grpc-timeout"));
-    if (givenMs && waited && isTooLate(givenMs, waited)) throw ETCD_ERRORS.tooManyRequests;
-    const timeoutMs = givenMs && givenMs - (waited?.waitedMs ?? 0);
+    if (givenMs && isTooLate(givenMs, { waitedMs, standingMs })) throw ETCD_ERRORS.tooManyRequests;
+    const timeoutMs = givenMs && givenMs - waitedMs;
     const requiresLeader = metadata.get("hasleader") === "true";
     const use = name === "leaseKeepAlive" ? "forward" : "serve";
     if (this.service.isStopping) throw ETCD_ERRORS.stopped;

@@ -1,7 +1,12 @@
 // One call of gRPC on an HTTP/2 connection.
 
 import { freeBytes } from "@raftkv/core/internal";
-import { SMALL_REQUEST_BYTES, UNRESERVED_BYTES, type Wait } from "../../flow/mod.ts";
+import {
+  type Reservation,
+  SMALL_REQUEST_BYTES,
+  UNRESERVED_BYTES,
+  type Wait,
+} from "../../flow/mod.ts";
 import { heldBytesMaxOf } from "../connection.ts";
 import { GrpcError, type GrpcStream, PREFIX_BYTES, refuseCall, STATUS } from "../grpc.ts";
 import { ERROR, type Frame, u32At } from "./frames.ts";
@@ -24,8 +29,9 @@ export class CallStream extends Http2Stream implements GrpcStream {
   commonName: string | null = null;
   failure: GrpcError | null = null;
   onEnded: GrpcStream["onEnded"] = null;
-  waited: Wait | undefined;
-  turnToDecode: Promise<void> | null = null;
+  waitedMs = 0;
+  standingMs = 0;
+  #decoding: Reservation | null = null;
   #keepsOrder = false;
   readonly #headBytes: number;
   /** Holds the unread bytes from `#start` to `#end`. Those before them belong to the handler. */
@@ -76,18 +82,23 @@ export class CallStream extends Http2Stream implements GrpcStream {
     this.#onReceived();
   }
 
+  get turnToDecode(): Promise<void> | null {
+    return this.#decoding?.ready ?? null;
+  }
+
   keepOrder(): void {
     this.#keepsOrder = true;
-    if (this.#isRequestEnded && !this.isClosed) this.turnToDecode = this.owner.decoding.acquire();
+    if (this.#isRequestEnded && !this.isClosed) this.#decoding = this.owner.decoding.reserve();
   }
 
   onDecoded(): void {
-    void this.turnToDecode?.then(() => this.owner.decoding.release());
-    this.turnToDecode = null;
+    this.#decoding?.end();
+    this.#decoding = null;
   }
 
-  respond(waited: Wait): Promise<void> {
-    this.waited = waited;
+  respond({ waitedMs, standingMs }: Wait): Promise<void> {
+    this.waitedMs = waitedMs;
+    this.standingMs = standingMs;
     if (this.failure !== null) return refuseCall(this, this.failure);
     return this.owner.handleGrpc!(this).catch(() => this.reset(ERROR.internal));
   }

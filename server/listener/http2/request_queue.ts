@@ -32,6 +32,8 @@ export class RequestQueue {
   readonly #urgent = lineWith(URGENT_HANDLERS_MAX);
   /** The grants and revocations of leases that have not begun. No renewal overtakes them. */
   readonly #ofLeases = new Set<Http2Stream>();
+  /** The time of the requests that have arrived since the last `dispatch`; null without any. */
+  #arrivalMs: number | null = null;
 
   constructor(options: Pick<ConnectionOptions, "host" | "admit">) {
     this.#options = options;
@@ -39,7 +41,7 @@ export class RequestQueue {
 
   /** Takes a new request. The next `dispatch` may start it. */
   add(stream: Http2Stream): void {
-    const nowMs = this.#options.host.clock.nowMs();
+    const nowMs = this.#arrivalMs ??= this.#options.host.clock.nowMs();
     if (isUrgent(stream.path)) stream.overtakes = this.#ofLeases.size === 0;
     else if (isOfLease(stream.path)) this.#ofLeases.add(stream);
     const line = stream.overtakes ? this.#urgent : this.#usual;
@@ -64,6 +66,7 @@ export class RequestQueue {
   dispatch(): void {
     this.#serve(this.#urgent);
     this.#serve(this.#usual);
+    this.#arrivalMs = null;
   }
 
   #serve(line: Line): void {
@@ -83,7 +86,7 @@ export class RequestQueue {
   }
 
   #start(line: Line): void {
-    const nowMs = this.#options.host.clock.nowMs();
+    const nowMs = this.#arrivalMs ?? this.#options.host.clock.nowMs();
     const onResponded = () => {
       line.freeHandlers++;
       this.#serve(line);

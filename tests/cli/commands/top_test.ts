@@ -125,7 +125,10 @@ Deno.test("top, status and the metrics pass a full port, with their usual permis
   await using site = new InProcessCluster();
   const node = await site.start({ ...site.closed, "connections-max": "1" });
   const { url } = node;
-  await until("the node to be ready", () => node.service.storeId !== null);
+  await until(
+    "the id of the store",
+    async () => (await node.fetch(new Request(`${url}/health`))).headers.has("raftkv-store"),
+  );
   await using socket = await connect(url);
   resultOf(await socket.ask({ op: "authenticate", token: site.root }));
   await assertRejects(() => fetch(`${url}/v1/kv/a`));

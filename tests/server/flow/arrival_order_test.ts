@@ -4,6 +4,7 @@ import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { typeOf } from "../../../server/etcd/protocol/message_type.ts";
 import { encodeInPieces } from "../../../server/etcd/protocol/protobuf.ts";
+import { Semaphore } from "../../../server/flow/mod.ts";
 import { PAYLOAD_BYTES_MAX } from "../../../server/listener/http2/frames.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { rawConnect, writeAll } from "../../support/harness/raw_http.ts";
@@ -75,3 +76,15 @@ for (const [name, putOf] of Object.entries(PUTS)) {
     assertEquals(revisions, revisions.toSorted((a, b) => a - b));
   });
 }
+
+Deno.test("a write that ends while it waits to be decoded is woken, and lets no later one overtake", async () => {
+  const decoding = new Semaphore(1);
+  const [first, cancelled, last] = [decoding.reserve(), decoding.reserve(), decoding.reserve()];
+  cancelled.end();
+  await cancelled.ready;
+  assertEquals(await Promise.race([last.ready, "waits"]), "waits");
+  first.end();
+  await last.ready;
+  last.end();
+  assertEquals(decoding.free, 1);
+});

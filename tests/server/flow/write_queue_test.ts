@@ -130,7 +130,8 @@ Deno.test("a write times out behind others that have more time", () => {
 });
 
 heavy.test("an expired write is freed, although its line never gets a turn", async () => {
-  const args = ["run", "-A", "--v8-flags=--expose-gc", import.meta.resolve("./expired_writes.ts")];
+  const { href } = new URL("./expired_writes.ts", import.meta.url);
+  const args = ["run", "-A", "--v8-flags=--expose-gc", href];
   const { stdout } = await new Deno.Command(Deno.execPath(), { args, stderr: "inherit" }).output();
   assertEquals(new TextDecoder().decode(stdout), "100 0\n");
 });

@@ -70,7 +70,7 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/etcd/protocol/grpc.ts",
     anchor: "if (WRITES.has(name)) stream.keepOrder();",
     replacement: "",
-    killer: { harness: "test", file: ARRIVAL, name: "writes over gRPC" },
+    killer: { harness: "test", file: ARRIVAL, name: "keep their order" },
   },
   {
     row: "own 428",
@@ -130,7 +130,7 @@ export const OVERLOAD: readonly Mutant[] = [
     file: "server/http/middleware.ts",
     anchor: "parsed.resolve(request.parsing);",
     replacement: "parsed.resolve(null);",
-    killer: { harness: "test", file: ARRIVAL, name: "writes over the HTTP API" },
+    killer: { harness: "test", file: ARRIVAL, name: "keep their order" },
   },
   {
     row: "own 435",
