@@ -16,6 +16,7 @@ export const GUARANTEES: Readonly<Record<string, readonly [Evidence, ...Evidence
     ["I33", "the log ignores a failed sync"],
     ["test", "a batch is acknowledged before it is synced"],
   ],
+  "Order on a connection": [["test", "a small call overtakes a large one"]],
   "Total order": [["I13", "a command means something else on a node"]],
   "Linearizable reads": [["I24", "a leader serves reads without asking anyone"]],
   "Exactly once": [
