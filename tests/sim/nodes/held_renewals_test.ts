@@ -18,7 +18,10 @@ slow.test("held renewals share their writes, and outlast the death of the leader
     const leases = [];
     for (let count = 0; count < CLIENTS; count++) {
       const options = connectOptionsOf(operator.programFor([follower.url], 5_000), "WebSocket");
-      leases.push(await clients.use(connect(options)).lease({ ttl: TTL_SECONDS }));
+      const kv = clients.use(connect(options));
+      // Without a watch, the client closes a simulated socket between two renewals.
+      world.spawn(async () => void await kv.watch({ key: "quiet" }).next());
+      leases.push(await kv.lease({ ttl: TTL_SECONDS }));
     }
 
     // The first renewal of a connection is never held.
