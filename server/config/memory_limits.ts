@@ -4,6 +4,7 @@
  * @module
  */
 
+import { BUDGET_BYTES_MIN } from "../flow/limits.ts";
 import type { MemoryLimits } from "../host/host.ts";
 
 export { readMemoryLimits } from "../host/system_resources.ts";
@@ -31,13 +32,12 @@ const GARBAGE_BYTES = 64 * MIB;
 const MEMORY_BYTES_MIN = 512 * MIB;
 const MEMORY_PER_ALLOWANCE = 3 * ALLOWANCE_TIMES;
 
-const ALLOWANCE_BYTES_MIN = 16 * MIB;
 const QUOTA_BYTES_MIN = 8 * MIB;
 
 /** Returns the bytes of large requests that a node with this memory works on at a time, in whole MiB. */
 export function allowanceWithin(memoryBytes: number): number {
   const bytes = Math.floor((memoryBytes - MEMORY_BYTES_MIN) / MEMORY_PER_ALLOWANCE / MIB) * MIB;
-  return Math.min(Math.max(ALLOWANCE_BYTES_MIN, bytes), BUDGET_BYTES_MAX);
+  return Math.min(Math.max(BUDGET_BYTES_MIN, bytes), BUDGET_BYTES_MAX);
 }
 
 /** Returns the largest quota that fits into both limits, in whole MiB. */

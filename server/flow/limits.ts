@@ -62,6 +62,8 @@ invariant(
 
 // Bytes.
 
+/** The budget of a node with the least memory. */
+export const BUDGET_BYTES_MIN = 16_777_216;
 /** A request up to this size takes no budget, and is parsed at once. A head may be as large. */
 export const SMALL_REQUEST_BYTES = 16_384;
 /** A connection reads this much of a request without a reservation. */
@@ -70,11 +72,17 @@ export const UNRESERVED_BYTES = 4 * SMALL_REQUEST_BYTES;
 export const PIPELINE_BYTES_MAX = 16 * SMALL_REQUEST_BYTES;
 /** The size of the waiting writes of one priority class. */
 export const WAITING_BYTES_MAX = 67_108_864;
+/** Their share of a smaller budget. */
+export const WAITING_SHARE_MAX = 0.75;
 /** A waiting write counts with at least this size, for the memory of its request. */
 export const WAITING_BYTES_MIN = 1_024;
-/** The large gRPC calls in work. They fit in the smallest queue: etcd's clients retry no write. */
+/** The large gRPC calls in work. */
 export const LARGE_CALLS_BYTES_MAX = WAITING_BYTES_MAX / 8;
 /** The bodies that an HTTP/2 connection lets in: two of the largest, in the gateway's base64. */
 export const ADMITTED_BYTES_MAX = 4 * LIMITS.requestBytesMax;
 
 invariant(LIMITS.requestBytesMax <= LARGE_CALLS_BYTES_MAX, "the largest call gets its turn");
+invariant(
+  LARGE_CALLS_BYTES_MAX <= WAITING_SHARE_MAX * BUDGET_BYTES_MIN,
+  "the smallest queue refuses no large call, since etcd's clients retry no write",
+);

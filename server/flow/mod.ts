@@ -16,8 +16,8 @@
 //   4. a response to a read    ResponseWindows    a window, if very many responses are being sent
 //   5. the next piece          PacedPieces        its own client to take the last piece
 //
-// The messages of peers, forwarded writes among them, wait nowhere here. Once they are read, probes and
-// renewals wait only for their own kind. Rows 2 and 3 use fair queueing, by token and then by connection.
+// The messages of peers, forwarded writes among them, wait nowhere here. Probes and renewals overtake the
+// other requests of their connection. Rows 2 and 3 use fair queueing, by token and then by connection.
 // limits.ts has their limits, and deadline.ts says how long a request may wait in them.
 //
 // A *window* is the memory for one *piece* of a response. A *pin* keeps old data alive: a view of

@@ -48,7 +48,7 @@ export interface WriteQueueOptions {
   readonly replica: { readonly term: number; readonly leaderId: string | null };
   readonly copies: Pick<CommandCopies<unknown>, "hashOf" | "isCopy">;
   readonly host: Host;
-  /** The size of the node's budget. The queue leaves a quarter of it to other work. */
+  /** The size of the node's budget. */
   readonly budgetBytes?: number;
   /** Replaces the allowances of small writes and of renewals. */
   readonly writesMax?: number;
@@ -85,7 +85,7 @@ export class WriteQueue {
 
   constructor(options: WriteQueueOptions) {
     const { writesMax, budgetBytes = Infinity } = options;
-    const bytesMax = Math.min(limits.WAITING_BYTES_MAX, 0.75 * budgetBytes);
+    const bytesMax = Math.min(limits.WAITING_BYTES_MAX, limits.WAITING_SHARE_MAX * budgetBytes);
     this.#options = options;
     this.#term = options.replica.term;
     this.#copies = new CopyGroups(options.copies);

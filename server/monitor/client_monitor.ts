@@ -6,6 +6,7 @@
 
 import type { TypeOf } from "@raftkv/core/api";
 import { ANONYMOUS, type Caller, commonNameOf } from "@raftkv/core/kv";
+import { ownerOf } from "../flow/mod.ts";
 import type { Clock } from "../host/host.ts";
 
 /** The fields of a caller that tell its client. */
@@ -64,9 +65,9 @@ export class ClientMonitor {
 
   /** Counts a request, whether the node serves or refuses it. */
   onRequest(caller: Caller, connection?: ClientConnection): void {
-    const { credential, address } = caller;
+    const { credential } = caller;
     if (connection !== undefined && credential !== "") connection.credential = credential;
-    const counter = this.#present.counters.get(credential || address) ?? this.#counterOf(caller);
+    const counter = this.#present.counters.get(ownerOf(caller)) ?? this.#counterOf(caller);
     counter.requests++;
   }
 
@@ -149,14 +150,14 @@ class Period {
   add({ credential, address }: Sender): Counter {
     if (this.counters.size === COUNTERS_MAX) this.#dropHalf();
     const counter = { credential, address, requests: 0, missedMax: this.#droppedRankMax };
-    this.counters.set(credential || address, counter);
+    this.counters.set(ownerOf(counter), counter);
     return counter;
   }
 
   #dropHalf(): void {
     const ranked = [...this.counters.values()].sort((a, b) => rankOf(a) - rankOf(b));
     for (const counter of ranked.slice(0, COUNTERS_MAX / 2)) {
-      this.counters.delete(counter.credential || counter.address);
+      this.counters.delete(ownerOf(counter));
       this.otherRequests += counter.requests;
       this.#droppedRankMax = rankOf(counter);
     }

@@ -72,26 +72,26 @@ export class RequestQueue {
   #serve(line: Line): void {
     for (let count; !line.isAwaitingTurn && (count = startableIn(line)) > 0;) {
       const turn = this.#options.admit(count * REQUEST_COST);
-      if (turn === null) this.#start(line);
-      else void this.#startInTurn(line, turn);
+      if (turn === null) this.#start(line, count);
+      else void this.#startInTurn(line, count, turn);
     }
   }
 
-  async #startInTurn(line: Line, turn: Promise<void>): Promise<void> {
+  async #startInTurn(line: Line, count: number, turn: Promise<void>): Promise<void> {
     line.isAwaitingTurn = true;
     await turn;
     line.isAwaitingTurn = false;
-    this.#start(line);
+    this.#start(line, count);
     this.#serve(line);
   }
 
-  #start(line: Line): void {
+  /** Starts no more requests than their turn has paid for. */
+  #start(line: Line, count: number): void {
     const nowMs = this.#arrivalMs ?? this.#options.host.clock.nowMs();
     const onResponded = () => {
       line.freeHandlers++;
       this.#serve(line);
     };
-    let count = startableIn(line);
     for (const [stream, arrivalMs] of line.waiting) {
       if (count-- === 0) return;
       this.delete(stream);
