@@ -44,6 +44,7 @@ export class Scheduler {
   /** The time at which the running slice spends the budget. */
   #endMs = -Infinity;
   #extraMs = 0;
+  readonly #onNextTurn: (() => void)[] = [];
 
   /** Creates a scheduler without work. */
   constructor(loop: EventLoop) {
@@ -81,7 +82,15 @@ export class Scheduler {
     return new Promise((resolve) => this.defer(resolve, lane));
   }
 
+  /** Resolves once the slices that are queued now have run, and have left no timer. */
+  async settled(): Promise<void> {
+    if (!this.#isRunning) return;
+    await Promise.all([this.pause("prompt"), this.pause("bulk")]);
+    await new Promise<void>((resolve) => this.#onNextTurn.push(resolve));
+  }
+
   readonly #beginTurn = (): void => {
+    while (this.#onNextTurn.length > 0) this.#onNextTurn.pop()!();
     this.#turnSlices = this.#lanes.prompt.length + this.#lanes.bulk.length;
     this.#isRunning = this.#turnSlices > 0;
     if (this.#isRunning) this.#beginSlice();
