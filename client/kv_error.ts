@@ -1,6 +1,7 @@
 // The errors of the client.
 
 import type { FailureCode, Outcome } from "@raftkv/core/api";
+import { brand } from "./brand.ts";
 
 /**
  * The stable name of a failure: one of the server's; `unrecognized` for a response that is not of
@@ -46,6 +47,10 @@ export class KvError extends Error implements KvErrorDetail {
   readonly retryable: boolean;
   /** The fate of the write. */
   readonly outcome: Outcome;
+
+  static {
+    brand(this, "KvError");
+  }
 
   /**
    * Creates the error.

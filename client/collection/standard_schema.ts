@@ -1,6 +1,9 @@
 // The common interface of validators such as zod, valibot and arktype: Standard Schema, version 1
 // (https://standardschema.dev).
 
+import { brand } from "../brand.ts";
+import { isError } from "../kv_error.ts";
+
 /** A validator that takes `Input` and returns `Output`. */
 export interface StandardSchema<Input = unknown, Output = Input> {
   /** The properties that the interface requires. */
@@ -42,6 +45,10 @@ export class SchemaError extends Error {
   /** All problems of the value. */
   readonly issues: readonly StandardIssue[];
 
+  static {
+    brand(this, "SchemaError");
+  }
+
   /** Creates the error. */
   constructor(key: string, issues: readonly StandardIssue[]) {
     const [first] = issues;
@@ -63,4 +70,10 @@ export async function validated<Output>(
   const result = await schema["~standard"].validate(value);
   if (result.issues !== undefined) throw new SchemaError(key, result.issues);
   return result.value;
+}
+
+/** Returns the error for a value at which a validator has thrown. */
+export function schemaErrorOf(key: string, cause: unknown): SchemaError {
+  const message = isError(cause) ? cause.message : "Its validator has failed";
+  return Object.assign(new SchemaError(key, [{ message }]), { cause });
 }

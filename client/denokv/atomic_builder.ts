@@ -29,7 +29,7 @@ import { passFor } from "./runtime.ts";
 import { decodeValue, type Encoded, encodeValue } from "./value_codec.ts";
 
 /** The key part that stands for the versionstamp of its write. */
-export const COMMIT_VERSIONSTAMP: symbol = Symbol("KvCommitVersionstamp");
+export const COMMIT_VERSIONSTAMP: symbol = Symbol.for("KvCommitVersionstamp");
 
 interface Change {
   readonly type: keyof typeof MUTATION_TYPE;

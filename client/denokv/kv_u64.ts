@@ -11,6 +11,12 @@ const TAG = "Deno.KvU64";
 const PortableKvU64 = class KvU64 {
   readonly value: bigint;
 
+  static [Symbol.hasInstance](value: unknown): boolean {
+    return this === KvU64
+      ? isKvU64(value)
+      : Function.prototype[Symbol.hasInstance].call(this, value);
+  }
+
   constructor(value: bigint) {
     if (typeof value !== "bigint") {
       throw new TypeError(`Value must be a bigint: received ${typeof value}`);

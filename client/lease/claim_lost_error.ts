@@ -1,5 +1,6 @@
 // The loss of a lock, a leadership or a message of a queue.
 
+import { brand } from "../brand.ts";
 import { KvError, withCause } from "../kv_error.ts";
 
 const EXPLANATIONS: Readonly<Record<ClaimLostError["kind"], string>> = {
@@ -37,6 +38,10 @@ export class ClaimLostError extends KvError {
    * - `paused`: this process did not run in time to renew it, so another client may have it.
    */
   readonly kind: "deleted" | "overwritten" | "lease_ended" | "unreachable" | "paused";
+
+  static {
+    brand(this, "ClaimLostError");
+  }
 
   /**
    * Creates the error.

@@ -3,6 +3,7 @@
 
 import { endOfString, endOfValue, jsonTokens, skipSpace } from "@raftkv/core/api/json-scanner";
 import type { KeyValueJson } from "@raftkv/core/api";
+import { brand } from "../brand.ts";
 
 /**
  * A value exactly as it is stored. Every method that takes a value accepts it and stores the same
@@ -22,6 +23,10 @@ export class RawValue {
   readonly json: string;
   /** Present if the value is bytes. */
   readonly encoding: "base64" | undefined;
+
+  static {
+    brand(this, "RawValue");
+  }
 
   /** Creates the value of a valid JSON text. {@linkcode rawJson} checks the text first. */
   constructor(json: string, encoding?: "base64") {
