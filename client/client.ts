@@ -351,6 +351,8 @@ export interface ConnectedClient extends Client {
    * Copies the keys below a prefix into memory, and keeps them current. It waits for the first state,
    * even through outages.
    *
+   * @throws {KvError} `timeout` if it was not loaded within `timeoutMs`
+   *
    * @example
    * ```ts
    * declare const kv: ConnectedClient;
@@ -363,6 +365,8 @@ export interface ConnectedClient extends Client {
   /**
    * Keeps a key in the store until the registration or the client is closed. It waits for the first
    * write, even through outages, and while somebody else has the key.
+   *
+   * @throws {KvError} `timeout` if the key was not written within `timeoutMs`
    *
    * @example
    * ```ts

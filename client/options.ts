@@ -63,7 +63,8 @@ export interface ConnectOptions<Token extends TokenSource = string> {
    * Called with the reason why a call has waited for three seconds, such as a refused connection, or why
    * a mirror, a registration or the renewal of a lease tries again. A cause is told once, and again only
    * after a minute without it. The client ignores what the callback throws. If it is not given, the client
-   * prints only what mirrors and registrations cannot get past by waiting, with `console.warn`.
+   * uses `console.warn`, and only for mirrors and registrations: if one has not started within `timeoutMs`,
+   * or cannot get past a failure by waiting.
    */
   readonly onError?: (error: Error) => void;
   /** Called once when the client is closed and its last request has ended. */

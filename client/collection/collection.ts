@@ -9,9 +9,10 @@ import {
   type ReadOptions,
   type RemoveOptions,
 } from "../options.ts";
-import { SchemaError, type StandardSchema, validated } from "./standard_schema.ts";
+import { SchemaError, schemaErrorOf, type StandardSchema, validated } from "./standard_schema.ts";
 import type { Entry, StoredEntry } from "../txn/txn_operation.ts";
-import { Mirror, type MirrorContext, type MirrorOptions } from "../watch/mirror.ts";
+import type { LifecycleContext } from "../watch/lifecycle.ts";
+import { Mirror, type MirrorOptions } from "../watch/mirror.ts";
 import type { WatchEvent, WatchOptions } from "../watch/watch_event.ts";
 
 /** The part of {@linkcode Kv} that a collection uses. */
@@ -67,7 +68,7 @@ export class Collection<Input, Output> {
   readonly #prefix: string;
   readonly #schema: StandardSchema<Input, Output>;
   readonly #onInvalid: CollectionOptions["onInvalid"];
-  readonly #watching: MirrorContext;
+  readonly #watching: LifecycleContext;
 
   /** Creates the collection. Its methods take and return keys without the prefix. */
   constructor(
@@ -75,7 +76,7 @@ export class Collection<Input, Output> {
     prefix: string,
     { schema, onInvalid, watching }: CollectionOptions & {
       readonly schema: StandardSchema<Input, Output>;
-      readonly watching: MirrorContext;
+      readonly watching: LifecycleContext;
     },
   ) {
     this.#kv = kv;
@@ -199,7 +200,8 @@ export class Collection<Input, Output> {
 
   /**
    * Copies the entries into memory, and keeps them current. Without `onInvalid`, the mirror keeps its last
-   * valid state for as long as a value does not match the schema.
+   * valid state for as long as a value does not match the schema. Once it is loaded, a value at which the
+   * validator throws is invalid too.
    *
    * @example
    * ```ts
@@ -208,8 +210,11 @@ export class Collection<Input, Output> {
    * ```
    */
   mirror(options: MirrorOptions = {}): Promise<Mirror<Output>> {
-    const convert = (entry: Entry) => this.#valid(entry);
-    return Mirror.open(this.#watching, { ...options, prefix: this.#prefix, convert });
+    return Mirror.open(this.#watching, {
+      ...options,
+      prefix: this.#prefix,
+      convert: (entry, { isLoaded }) => this.#valid(entry, { isThrowInvalid: isLoaded }),
+    });
   }
 
   async *#typedEvents(
@@ -241,12 +246,18 @@ export class Collection<Input, Output> {
   }
 
   /** Returns an entry with its type; null if it is invalid and the collection skips such entries. */
-  async #valid(entry: Entry, { isReported = true } = {}): Promise<StoredEntry<Output> | null> {
+  async #valid(
+    entry: Entry,
+    { isReported = true, isThrowInvalid = false } = {},
+  ): Promise<StoredEntry<Output> | null> {
     const onInvalid = this.#onInvalid;
     try {
       return await this.#typed(entry);
-    } catch (error) {
-      if (onInvalid === undefined || !(error instanceof SchemaError)) throw error;
+    } catch (thrown) {
+      const isInvalid = thrown instanceof SchemaError;
+      if (!isInvalid && !isThrowInvalid) throw thrown;
+      const error = isInvalid ? thrown : schemaErrorOf(this.#nameOf(entry.key), thrown);
+      if (onInvalid === undefined) throw error;
       if (isReported) await onInvalid(error);
       return null;
     }

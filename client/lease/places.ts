@@ -40,6 +40,11 @@ export class Places {
     signal.addEventListener("abort", () => this.delete(lease), { once: true });
   }
 
+  /** Whether a lease is that of a place. */
+  has(lease: string): boolean {
+    return this.#places.has(lease);
+  }
+
   /** Records that a place is gone. */
   delete(lease: string): void {
     this.#places.delete(lease);

@@ -2,22 +2,28 @@
 
 import { KvError } from "../kv_error.ts";
 import type { Kv } from "../kv.ts";
+import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
 import { backoffMs } from "../time/backoff.ts";
-import { deferred } from "../time/deferred.ts";
 import { onAbort, RequestScope } from "../time/request_scope.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
-import { type Value, valueFields } from "../txn/value.ts";
-import { follow, type WatcherContext } from "../watch/watcher.ts";
-import { rawOf, RawValue } from "../wire/raw_json.ts";
+import type { Storable } from "../txn/value.ts";
+import { Lifecycle, type LifecycleContext } from "../watch/lifecycle.ts";
+import { follow } from "../watch/watcher.ts";
 import { inStoreOf, KeepAlive } from "./keep_alive.ts";
 import type { Leases } from "./leases.ts";
 import { WITHDRAW_MS_MAX } from "./mutex.ts";
 import type { Places } from "./places.ts";
+import { RegisteredValues } from "./registered_values.ts";
 
 /** Options of a registration. */
 export interface RegisterOptions {
   /** The whole seconds for which the key outlasts a program that has died; 10 if not given. */
   readonly ttl?: number;
+  /**
+   * The longest wait for the first write, in milliseconds; no limit if not given. The client then takes up
+   * to two seconds to revoke its lease.
+   */
+  readonly timeoutMs?: number;
   /**
    * Ends the wait for the first write, which then rejects with the signal's reason. It later closes the
    * registration.
@@ -26,15 +32,13 @@ export interface RegisterOptions {
 }
 
 /** The parts of a client that a registration uses. */
-export interface RegistrationContext extends WatcherContext {
+export interface RegistrationContext extends LifecycleContext {
   readonly kv: Pick<Kv, "put">;
   readonly leases: Leases;
   readonly places: Places;
-  /** Tells the program of a failure that the registration outlasts. */
-  readonly report: (error: Error) => void;
 }
 
-type Wanted = RegisterOptions & { readonly key: string; readonly value: Value };
+type Wanted = RegisterOptions & { readonly key: string; readonly value: unknown };
 
 const TTL_SECONDS_DEFAULT = 10;
 /** The least time for one renewal, with all its attempts. */
@@ -63,13 +67,13 @@ export class Registration implements AsyncDisposable {
   /** The key. */
   readonly key: string;
   readonly #context: RegistrationContext;
-  readonly #value: RawValue;
+  readonly #values: RegisteredValues;
   readonly #ttl: number;
-  readonly #closing = new AbortController();
+  readonly #lifecycle: Lifecycle;
   readonly #scope: RequestScope;
-  readonly #listed = deferred();
   readonly #keeping: Promise<void>;
-  #wasListed = false;
+  /** Aborted when the newest value changes. That ends the watch of the round, and no write. */
+  #valueChanged = new AbortController();
   #lease: KeepAlive | null = null;
   /** The generation of the store in which the lease is known to be its own. */
   #generation = 0;
@@ -79,19 +83,54 @@ export class Registration implements AsyncDisposable {
   /** Resolves once the key is in the store. */
   static async open(context: RegistrationContext, wanted: Wanted): Promise<Registration> {
     const registration = new Registration(context, wanted);
-    await Promise.race([registration.#listed.promise, registration.#keeping]);
-    if (!registration.#wasListed) throw registration.#scope.signal.reason;
+    await Promise.race([registration.#values.newest.settled.promise, registration.#keeping]);
+    if (!registration.#lifecycle.hasStarted) throw registration.#scope.signal.reason;
     return registration;
   }
 
   private constructor(context: RegistrationContext, wanted: Wanted) {
     this.key = wanted.key;
     this.#context = context;
-    this.#value = copyOf(wanted.value);
+    this.#values = new RegisteredValues(wanted.value);
     this.#ttl = wanted.ttl ?? TTL_SECONDS_DEFAULT;
-    const signals = [context.closed, wanted.signal, this.#closing.signal];
-    this.#scope = new RequestScope(context.timers, Infinity, signals);
+    const what = `registration of ${JSON.stringify(this.key)}`;
+    this.#lifecycle = new Lifecycle(context, { ...wanted, what, outcome: "unknown" });
+    this.#scope = this.#lifecycle.scope;
     this.#keeping = this.#keep();
+  }
+
+  /**
+   * Changes the value, while the key stays in the store. It resolves once the store has this value or a
+   * newer one. A value that the store refuses changes nothing.
+   *
+   * @throws {KvError} `timeout` if that takes too long; the registration still writes the value later, as
+   *   it does after an abort of `signal`
+   *
+   * @example
+   * ```ts
+   * import type { ConnectedClient } from "@raftkv/client";
+   * declare const kv: ConnectedClient;
+   * const registration = await kv.register("services/api/c", { weight: 100 });
+   * await registration.set({ weight: 0 });
+   * ```
+   */
+  async set<T>(
+    value: Storable<T>,
+    options: Pick<RequestOptions, "signal" | "timeoutMs"> = {},
+  ): Promise<void> {
+    const timeoutMs = timeoutMsOf(options, this.#context.timeoutMs);
+    const signals = [this.#scope.signal, options.signal];
+    for (const signal of signals) signal?.throwIfAborted();
+    const added = this.#values.add(value);
+    this.#valueChanged.abort();
+    const scope = new RequestScope(this.#context.timers, timeoutMs, signals);
+    try {
+      await scope.waitFor(added.settled.promise, timeoutMs);
+    } finally {
+      added.isAbandoned = true;
+      scope.dispose();
+    }
+    if (added.result !== "written") throw added.result ?? this.#lifecycle.timeoutOf(timeoutMs);
   }
 
   /**
@@ -106,7 +145,7 @@ export class Registration implements AsyncDisposable {
    * ```
    */
   close(): Promise<void> {
-    this.#closing.abort();
+    this.#lifecycle.end(closedError());
     return this.#keeping;
   }
 
@@ -124,6 +163,10 @@ export class Registration implements AsyncDisposable {
         const startMs = timers.nowMs();
         try {
           await this.#round(await this.#liveLease());
+          if (this.#valueChanged.signal.aborted) {
+            attempts = 0;
+            continue;
+          }
         } catch (error) {
           if (signal.aborted) return;
           this.#onFailure(error);
@@ -133,7 +176,7 @@ export class Registration implements AsyncDisposable {
         else await this.#scope.sleep(backoffMs(attempts, random())).catch(() => {});
       }
     } finally {
-      this.#scope.dispose();
+      this.#lifecycle.end();
       await this.#revoke();
     }
   }
@@ -143,10 +186,13 @@ export class Registration implements AsyncDisposable {
     if (known?.code === "lease_not_found") return this.#lease?.end(error);
     // The next round reads the change that came first.
     if (known?.code === "precondition_failed") return;
-    const mayPass = known !== null &&
-      (known.retryable || known.outcome === "unknown" || known.code === "session_expired");
-    if (!mayPass && !this.#wasListed) throw error;
-    this.#context.report(error as Error);
+    if (!mayPass(error) && !this.#lifecycle.hasStarted) throw error;
+    this.#report(error as Error);
+  }
+
+  #report(error: Error): void {
+    this.#lifecycle.failure = error;
+    this.#context.report(error);
   }
 
   /** Returns the present lease, or a new one if the store has ended it. */
@@ -175,15 +221,17 @@ export class Registration implements AsyncDisposable {
   }
 
   /**
-   * Reads the key, corrects it, and waits until somebody else changes it or the lease ends. The next round
-   * reads it again, so a burst of changes costs one correction.
+   * Reads the key, corrects it, and waits until somebody else changes it, the program sets a value, or the
+   * lease ends. The next round reads it again, so a burst of changes costs one correction.
    */
   async #round(lease: KeepAlive): Promise<void> {
     const signals = [this.#scope.signal, lease.signal];
     const scope = new RequestScope(this.#context.timers, Infinity, signals);
     const { signal } = scope;
+    this.#valueChanged = new AbortController();
+    const context = { ...this.#context, left: this.#valueChanged.signal };
     try {
-      for await (const event of follow(this.#context, { key: this.key, initial: true, signal })) {
+      for await (const event of follow(context, { key: this.key, initial: true, signal })) {
         if (event.type === "reset") {
           await this.#correct(event.entries[0] ?? null, { lease, signal });
         } else if (event.revision !== this.#written?.modRevision || event.type !== "put") return;
@@ -197,23 +245,34 @@ export class Registration implements AsyncDisposable {
     found: StoredEntry | null,
     { lease, signal }: { readonly lease: KeepAlive; readonly signal: AbortSignal },
   ): Promise<void> {
-    const { kv, report, endpoints: { stores: { generation } } } = this.#context;
+    const { kv, places, endpoints: { stores: { generation } } } = this.#context;
     const { term } = lease;
     const hasLease = found?.lease === term.id;
     const isCreator = found !== null && found.createRevision === this.#written?.createRevision;
     // A restored store may have another lease with this id. Only the key shows that it is the same.
     if (generation !== this.#generation && !(hasLease && isCreator)) throw unprovenError();
     this.#generation = generation;
-    if (hasLease && found?.modRevision === this.#written?.modRevision) return;
+    this.#lifecycle.failure = undefined;
+    const value = this.#values.newest;
+    const isUnchanged = hasLease && found?.modRevision === this.#written?.modRevision;
+    if (isUnchanged && value.result === "written") return;
     // The lease also proves a write whose outcome was unknown.
-    if (found !== null && !hasLease && !isCreator) return report(takenError(this.key));
+    if (found !== null && !hasLease && !isCreator) {
+      return this.#report(takenError(this.key, { isOwn: places.has(found.lease ?? "") }));
+    }
     const ifUnchanged = found && { modRevision: found.modRevision };
     const request = inStoreOf(term, { signal, timeoutMs: Infinity });
     const options = { ...request, ifUnchanged, lease: term.id };
-    const { createRevision, revision } = await kv.put(this.key, this.#value, options);
-    this.#written = { createRevision, modRevision: revision };
-    this.#wasListed = true;
-    this.#listed.resolve();
+    try {
+      const { createRevision, revision } = await kv.put(this.key, value.raw, options);
+      this.#written = { createRevision, modRevision: revision };
+      this.#values.onWritten(value);
+      this.#lifecycle.onSuccess();
+    } catch (error) {
+      const isRefused = error instanceof KvError && !mayPass(error);
+      if (!isRefused || !this.#values.maybeRefuse(value, error) || value.isAbandoned) throw error;
+      this.#valueChanged.abort();
+    }
   }
 
   async #revoke(): Promise<void> {
@@ -222,14 +281,19 @@ export class Registration implements AsyncDisposable {
     if (lease === null || lease.signal.aborted) return;
     const { revoke } = this.#context.leases.contextOf(lease.term);
     await revoke({ timeoutMs: WITHDRAW_MS_MAX }).catch(() => {});
-    lease.end(new DOMException("The registration is closed", "AbortError"));
+    lease.end(closedError());
   }
 }
 
-/** Returns a value that later changes by the program do not affect. */
-function copyOf(value: Value): RawValue {
-  const fields = valueFields(value);
-  return fields.value instanceof RawValue ? fields.value : rawOf(fields);
+/** Whether a later round may succeed without anybody's help. */
+function mayPass(error: unknown): boolean {
+  if (!(error instanceof KvError)) return false;
+  return error.retryable || error.outcome === "unknown" ||
+    ["session_expired", "lease_not_found", "precondition_failed"].includes(error.code);
+}
+
+function closedError(): DOMException {
+  return new DOMException("The registration is closed", "AbortError");
 }
 
 function unprovenError(): KvError {
@@ -237,9 +301,11 @@ function unprovenError(): KvError {
   return new KvError("Cannot keep the lease: It is one of a former store", detail);
 }
 
-function takenError(key: string): KvError {
-  const message = `Cannot register ${JSON.stringify(key)} until it is deleted or expires: ` +
-    "Somebody else has created it";
+function takenError(key: string, { isOwn }: { readonly isOwn: boolean }): KvError {
+  const cause = isOwn
+    ? "This client has registered it already; call set or close of that registration"
+    : "Somebody else has created it";
+  const message = `Cannot register ${JSON.stringify(key)} until it is deleted or expires: ${cause}`;
   return new KvError(message, {
     code: "precondition_failed",
     retryable: true,

@@ -21,6 +21,8 @@ export interface Reporter {
   readonly onWait: OnWait | undefined;
   /** Tells of a failure of a mirror or a registration, at once. */
   readonly report: (error: Error) => void;
+  /** Prints the cause of a long wait. Undefined with `onError`, which has heard it by then. */
+  readonly warn: ((error: Error) => void) | undefined;
 }
 
 /** Returns the reporter of a client. */
@@ -53,6 +55,7 @@ export function reporterOf(timers: Timers, onError?: (error: Error) => void): Re
     report(error) {
       if (onError !== undefined || !isOutage(error)) void tell(error);
     },
+    warn: onError === undefined ? tell : undefined,
   };
 }
 

@@ -5,13 +5,16 @@ import { compareKeys } from "../bulk/key_order.ts";
 import { SchemaError } from "../collection/standard_schema.ts";
 import { backoffMs } from "../time/backoff.ts";
 import { deferred } from "../time/deferred.ts";
-import { onAbort, RequestScope } from "../time/request_scope.ts";
+import { onAbort, type RequestScope } from "../time/request_scope.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
+import { Lifecycle, type LifecycleContext } from "./lifecycle.ts";
 import type { WatchEvent } from "./watch_event.ts";
-import { follow, type WatcherContext } from "./watcher.ts";
+import { follow } from "./watcher.ts";
 
 /** Options of a mirror. */
 export interface MirrorOptions {
+  /** The longest wait for the first state, in milliseconds; no limit if not given. */
+  readonly timeoutMs?: number;
   /** Ends the wait for the first state, which then rejects with the signal's reason. It later closes the mirror. */
   readonly signal?: AbortSignal;
 }
@@ -32,14 +35,14 @@ export interface MirrorSource<T> extends MirrorOptions {
    *
    * @throws {SchemaError} if the mirror must not show a state with this entry
    */
-  readonly convert: (entry: StoredEntry) => StoredEntry<T> | Promise<StoredEntry<T> | null>;
+  readonly convert: (
+    entry: StoredEntry,
+    mirror: { readonly isLoaded: boolean },
+  ) => StoredEntry<T> | Promise<StoredEntry<T> | null>;
 }
 
-/** The parts of a client that a mirror uses. */
-export interface MirrorContext extends WatcherContext {
-  /** Tells the program of a failure that the mirror outlasts. */
-  readonly report: (error: Error) => void;
-}
+/** The time that copies and their readers may take before the event loop gets a turn. */
+const BUSY_MS_MAX = 5;
 
 /**
  * The keys below a prefix, in memory. The mirror changes by whole revisions, so it never shows half of a
@@ -54,16 +57,16 @@ export interface MirrorContext extends WatcherContext {
  * ```
  *
  * It lags behind the store, even behind the writes of its own client. Use `get` of the client for a value
- * that must be current.
+ * that must be current. All readers share its values, and must not change them.
  */
 export class Mirror<T = Json> implements AsyncDisposable {
-  readonly #context: MirrorContext;
+  readonly #context: LifecycleContext;
   readonly #source: MirrorSource<T>;
-  readonly #closing = new AbortController();
+  readonly #lifecycle: Lifecycle;
   readonly #scope: RequestScope;
   #entries = new Map<string, StoredEntry<T>>();
-  /** The revision of the last change; null until the mirror is loaded. */
-  #revision: number | null = null;
+  /** The revision of the last change. */
+  #revision = 0;
   /** The copy of the entries that readers get; null until one asks for it. */
   #state: MirrorState<T> | null = null;
   #confirmedMs = 0;
@@ -75,20 +78,27 @@ export class Mirror<T = Json> implements AsyncDisposable {
   readonly #invalid = new Map<string, SchemaError>();
   /** Resolves at the next change, invalid value or end. */
   #changed = deferred();
+  /** The duration of the last copy. */
+  #copyMs = 0;
+  /** The time that readers have taken since their last pause. */
+  #busyMs = 0;
+  /** The pause that they share; null between two. */
+  #pausing: Promise<void> | null = null;
 
   /** Resolves once the mirror is loaded. */
-  static async open<T>(context: MirrorContext, source: MirrorSource<T>): Promise<Mirror<T>> {
+  static async open<T>(context: LifecycleContext, source: MirrorSource<T>): Promise<Mirror<T>> {
     const mirror = new Mirror(context, source);
     await Promise.race([mirror.#changed.promise, mirror.#follow()]);
     mirror.#scope.signal.throwIfAborted();
     return mirror;
   }
 
-  private constructor(context: MirrorContext, source: MirrorSource<T>) {
+  private constructor(context: LifecycleContext, source: MirrorSource<T>) {
     this.#context = context;
     this.#source = source;
-    const signals = [context.closed, source.signal, this.#closing.signal];
-    this.#scope = new RequestScope(context.timers, Infinity, signals);
+    const what = `mirror of ${JSON.stringify(source.prefix)}`;
+    this.#lifecycle = new Lifecycle(context, { ...source, what, outcome: "not_applied" });
+    this.#scope = this.#lifecycle.scope;
     onAbort(this.#scope.signal, () => this.#wake());
   }
 
@@ -113,16 +123,16 @@ export class Mirror<T = Json> implements AsyncDisposable {
   }
 
   /**
-   * The milliseconds since a node last confirmed the state. That happens every five seconds, so a much
-   * higher age means an outage, a refused token or an invalid value.
+   * The milliseconds since a node with a leader last confirmed the state. That happens every five seconds,
+   * so a much higher age means an outage, a refused token or an invalid value.
    */
   get ageMs(): number {
     return this.#context.timers.nowMs() - this.#confirmedMs;
   }
 
   /**
-   * Yields the present state, and then each new one, until the mirror is closed. A slow reader skips to
-   * the newest state.
+   * Yields the present state, and then each new one, until the mirror is closed. It skips to the newest
+   * state if changes come faster than they are copied and read.
    *
    * @throws {SchemaError} while a value of a collection without `onInvalid` does not match its schema
    *
@@ -135,10 +145,16 @@ export class Mirror<T = Json> implements AsyncDisposable {
    * ```
    */
   async *states(): AsyncGenerator<MirrorState<T>, void, undefined> {
+    const { timers } = this.#context;
     for (let last; !this.#scope.signal.aborted;) {
       this.#throwIfInvalid();
-      if (last === this.state) await this.#changed.promise;
-      else yield last = this.state;
+      if (this.#busyMs > BUSY_MS_MAX) await (this.#pausing ??= this.#pause());
+      else if (last === this.#state) await this.#changed.promise;
+      else {
+        const startMs = timers.nowMs();
+        yield last = this.state;
+        this.#busyMs += timers.nowMs() - startMs;
+      }
     }
   }
 
@@ -154,7 +170,7 @@ export class Mirror<T = Json> implements AsyncDisposable {
    * ```
    */
   close(): Promise<void> {
-    this.#closing.abort();
+    this.#lifecycle.end();
     // The watch may be waiting for a callback of a collection, which may be the caller.
     return Promise.resolve();
   }
@@ -164,33 +180,30 @@ export class Mirror<T = Json> implements AsyncDisposable {
     return this.close();
   }
 
-  /** Watches until the end. Rejects only with a failure before the first state. */
+  /** Watches until the end. A failure before the first state ends the mirror. */
   async #follow(): Promise<void> {
     const { random, report } = this.#context;
     const { signal } = this.#scope;
-    const context = { ...this.#context, marksRevisions: true };
+    const node = { hasLeader: false };
+    const context = { ...this.#context, marksRevisions: true, node };
     const options = { prefix: this.#source.prefix, initial: true, bookmarks: true, signal };
-    try {
-      for (let attempts = 1; !signal.aborted; attempts++) {
-        try {
-          for await (const event of follow(context, options)) {
-            await this.#onEvent(event);
-            if (event.type === "bookmark") attempts = 1;
-          }
-        } catch (error) {
-          if (signal.aborted) return;
-          if (this.#revision === null) throw error;
-          // A refused token may be replaced, and a role may be corrected.
-          report(error as Error);
-          await this.#scope.sleep(backoffMs(attempts, random())).catch(() => {});
+    for (let attempts = 1; !signal.aborted; attempts++) {
+      try {
+        for await (const event of follow(context, options)) {
+          await this.#onEvent(event, node);
+          if (event.type === "bookmark") attempts = 1;
         }
+      } catch (error) {
+        if (signal.aborted) return;
+        if (!this.#lifecycle.hasStarted) return this.#lifecycle.end(error);
+        // A refused token may be replaced, and a role may be corrected.
+        report(error as Error);
+        await this.#scope.sleep(backoffMs(attempts, random())).catch(() => {});
       }
-    } finally {
-      this.#scope.dispose();
     }
   }
 
-  async #onEvent(event: WatchEvent): Promise<void> {
+  async #onEvent(event: WatchEvent, node: { readonly hasLeader: boolean }): Promise<void> {
     if (event.type === "put") return await this.#stage(event.entry.key, event.entry);
     if (event.type === "delete") return await this.#stage(event.key, null);
     if (event.type === "reset") {
@@ -199,31 +212,34 @@ export class Mirror<T = Json> implements AsyncDisposable {
       this.#isReset = true;
       for (const entry of event.entries) await this.#stage(entry.key, entry);
     }
-    this.#publish(event.revision);
+    // A reset comes from a linearizable read.
+    this.#publish(event.revision, { isConfirmed: event.type === "reset" || node.hasLeader });
   }
 
   async #stage(key: string, entry: StoredEntry | null): Promise<void> {
     this.#scope.signal.throwIfAborted();
     const { prefix, convert } = this.#source;
     const name = key.slice(prefix.length);
+    const isLoaded = this.#lifecycle.hasStarted;
     try {
-      const typed = entry && await convert(entry);
+      const typed = entry && await convert(entry, { isLoaded });
       // Keys that come and go must not pile up behind an invalid value.
       if (typed === null && !this.#entries.has(name)) this.#pending.delete(name);
       else this.#pending.set(name, typed);
       this.#invalid.delete(name);
     } catch (error) {
-      if (!(error instanceof SchemaError) || this.#revision === null) throw error;
+      if (!(error instanceof SchemaError) || !isLoaded) throw error;
       this.#invalid.set(name, error);
       this.#context.report(error);
     }
   }
 
   /** Shows the pending changes, which complete a revision, unless one of its values is invalid. */
-  #publish(revision: number): void {
+  #publish(revision: number, { isConfirmed }: { readonly isConfirmed: boolean }): void {
     this.#scope.signal.throwIfAborted();
     if (this.#invalid.size > 0) return this.#wake();
-    this.#confirmedMs = this.#context.timers.nowMs();
+    this.#lifecycle.onSuccess();
+    if (isConfirmed) this.#confirmedMs = this.#context.timers.nowMs();
     if (!this.#isReset && this.#pending.size === 0) return;
     if (this.#isReset) this.#entries = new Map();
     for (const [name, entry] of this.#pending) {
@@ -242,16 +258,26 @@ export class Mirror<T = Json> implements AsyncDisposable {
     this.#changed = deferred();
   }
 
+  /** Queued changes arrive in microtasks, so only a timer lets the rest of the program run. */
+  async #pause(): Promise<void> {
+    await this.#scope.sleep(this.#copyMs).catch(() => {});
+    this.#busyMs = 0;
+    this.#pausing = null;
+  }
+
   #throwIfInvalid(): void {
     for (const error of this.#invalid.values()) throw error;
   }
 
   #copy(): MirrorState<T> {
+    const { timers } = this.#context;
+    const startMs = timers.nowMs();
     const sorted = [...this.#entries].sort(([a], [b]) => compareKeys(a, b));
     // The next sort then only has to place the new names.
     this.#entries = new Map(sorted);
     const entries = new Map(sorted);
     const values = new Map(sorted.map(([name, { value }]) => [name, value]));
+    this.#copyMs = timers.nowMs() - startMs;
     return Object.defineProperties(values, {
       revision: { value: this.#revision },
       entry: { value: (name: string) => entries.get(name) },

@@ -21,7 +21,7 @@ type Script = (store: VirtualStore) => Promise<void>;
 /** Returns the response to a request, which is given as its method and path. */
 export type Intercept = (request: string, send: () => Promise<Response>) => Promise<Response>;
 
-/** A client in a process of its own, over HTTP. */
+/** A client in a process of its own. Only requests over HTTP are listed and intercepted. */
 export interface VirtualProgram {
   readonly kv: ConnectedClient;
   readonly process: Process;
@@ -46,7 +46,10 @@ export class VirtualStore {
   }
 
   /** Starts a program. */
-  program(changes: Partial<ConnectOptions> = {}): VirtualProgram {
+  program(
+    changes: Partial<ConnectOptions> = {},
+    transport: "HTTP" | "WebSocket" = "HTTP",
+  ): VirtualProgram {
     const { world, network, members } = this.site;
     const process = new Process(world, "10.1.1.1");
     const options = connectOptionsOf({
@@ -56,7 +59,7 @@ export class VirtualStore {
       endpoints: [...members].map(({ url }) => url),
       token: undefined,
       timeoutMs: 10_000,
-    });
+    }, transport);
     const fetch: NonNullable<ConnectOptions["fetch"]> = (url, init) => {
       const request = `${init.method ?? "GET"} ${decodeURIComponent(new URL(url).pathname)}`;
       program.requests.push(request);

@@ -27,8 +27,9 @@ export const CLIENT_CASES: readonly Case<Ground<ConnectedClient>>[] = [
   {
     name: "a registered key returns after a deletion, and ends with its registration",
     async run({ kv, prefix }) {
-      const first = await kv.register(`${prefix}a`, "here", { ttl: 60 });
+      const first = await kv.register(`${prefix}a`, "starting", { ttl: 60 });
       const second = await kv.register(`${prefix}b`, "too", { ttl: 60 });
+      await first.set("here");
       assertEquals((await kv.delete(first.key)).deleted, 1);
       assertEquals((await until("the key to return", () => kv.get(first.key))).value, "here");
       await Promise.all([first.close(), second[Symbol.asyncDispose]()]);

@@ -194,7 +194,7 @@ storeTest("the second registration of a key waits for the end of the first", asy
   const program = store.program();
   const first = await program.kv.register(KEY, "first");
   const second = program.kv.register(KEY, "second");
-  await store.until(() => isTaken(program));
+  await store.until(() => program.errors.join().includes("This client has registered it already"));
   assertEquals((await program.kv.get(KEY))?.value, "first");
   await first.close();
   await second;
@@ -402,3 +402,71 @@ slow.test("a key outlasts two renewals that get no response", () =>
     await store.pass(25_000);
     assertEquals([silent < 0, await store.program().kv.get(KEY)], [true, before]);
   }, { joiners: 2 }));
+
+storeTest("set changes the value without a gap, and the newest one is restored", async (store) => {
+  const { kv, errors } = store.program();
+  const registration = await kv.register(KEY, "a");
+  const before = (await kv.get(KEY))!;
+  const backup = await store.backUp();
+  for (const values of [["b"], ["c", "d", "e"], ["f"]]) {
+    await Promise.all(values.map((value) => registration.set(value)));
+    const { value, createRevision, lease } = (await kv.get(KEY))!;
+    assertEquals([value, createRevision, lease], [
+      values.at(-1),
+      before.createRevision,
+      before.lease,
+    ]);
+  }
+  await kv.delete(KEY);
+  await untilListed(store, "f");
+  assertEquals(errors, []);
+  await store.restore(backup);
+  await untilListed(store, "f");
+  await registration.close();
+  await assertRejects(() => registration.set("g"), DOMException, "registration is closed");
+});
+
+storeTest("values that come faster than writes are written all along", async (store) => {
+  const { kv } = store.program();
+  const registration = await kv.register(KEY, 0);
+  let count = 0;
+  const settings: Promise<number>[] = [];
+  while (count < 500) {
+    settings.push(registration.set(++count).then(() => count));
+    await store.pass(1);
+  }
+  assertLess((await Promise.all(settings))[0]!, 500);
+  assertEquals((await kv.get(KEY))?.value, 500);
+});
+
+storeTest("a value that is refused changes nothing", async (store) => {
+  const { kv, errors } = store.program();
+  const registration = await kv.register(KEY, "a");
+  await assertRejects(() => registration.set(NaN), TypeError);
+  const older = registration.set("b");
+  const { code } = await assertRejects(() => registration.set("x".repeat(1_048_577)), KvError);
+  await older;
+  await kv.delete(KEY);
+  await untilListed(store, "b");
+  assertEquals([code, errors], ["value_too_large", []]);
+});
+
+storeTest("set leaves a foreign key alone, and its value counts after a timeout", async (store) => {
+  const program = store.program();
+  const registration = await program.kv.register(KEY, "a");
+  const { kv } = store.program();
+  program.process.pause(true);
+  await kv.delete(KEY);
+  await kv.put(KEY, "foreign");
+  program.process.pause(false);
+  for (const value of ["b", "c", "d"]) {
+    await assertRejects(
+      () => registration.set(value, { timeoutMs: 2_000 }),
+      KvError,
+      "Somebody else",
+    );
+  }
+  assertEquals((await kv.get(KEY))?.value, "foreign");
+  await kv.delete(KEY);
+  await untilListed(store, "d");
+});

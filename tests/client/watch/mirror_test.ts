@@ -8,11 +8,22 @@ import {
   assertRejects,
   assertStrictEquals,
 } from "@std/assert";
-import { KvError, type Mirror, put, rawJson, remove, SchemaError } from "@raftkv/client";
+import {
+  connect,
+  KvError,
+  type Mirror,
+  put,
+  rawJson,
+  remove,
+  SchemaError,
+  type Timers,
+} from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
 import * as z from "zod";
+import { systemTimers } from "../../../client/time/timers.ts";
+import { heavy } from "../../support/heavy.ts";
 import { refusal } from "../intercepted_client.ts";
-import { storeTest } from "../virtual_store.ts";
+import { storeTest, withStore } from "../virtual_store.ts";
 
 function valuesOf<T>(mirror: Mirror<T>): Record<string, T> {
   return Object.fromEntries(mirror.state);
@@ -258,4 +269,90 @@ storeTest("the signal ends the wait for a validator", async (store) => {
   const stuck = z.int().refine(() => new Promise(() => stop.abort(new Error("enough"))));
   const ports = kv.collection("ports/", stuck);
   await assertRejects(() => ports.mirror({ signal: stop.signal }), Error, "enough");
+});
+
+for (const transport of ["HTTP", "WebSocket"] as const) {
+  heavy.test(`a node without a leader does not confirm a mirror (${transport})`, () =>
+    withStore(async (store) => {
+      const { kv } = store.program({}, transport);
+      const mirror = await kv.mirror("db/");
+      const others = [...store.site.members].slice(1);
+      for (const machine of others) machine.kill();
+      await store.pass(30_000);
+      assertGreater(mirror.ageMs, 27_000);
+      for (const machine of others) machine.start();
+      // A busy watch gets no bookmarks.
+      await store.until(() => kv.increment("db/a").then(() => mirror.ageMs < 1_000), 15_000);
+    }, { joiners: 2 }));
+}
+
+for (const slowPart of ["copy", "reader"]) {
+  Deno.test(`queued changes let timers run after each slow ${slowPart}`, async () => {
+    await using store = await RaftKV.open({ timeoutMs: 60_000 });
+    await store.put("db/quiet", 0);
+    // Only the slow part takes time, and only a timer ends a stall.
+    let [nowMs, steps, stepsMax] = [0, 0, 0];
+    const work = () => {
+      nowMs += 10;
+      stepsMax = Math.max(stepsMax, ++steps);
+    };
+    const after: Timers["after"] = (delayMs, ring) =>
+      systemTimers.after(delayMs, () => {
+        steps = 0;
+        ring();
+      });
+    await using kv = connect({
+      endpoints: [store.node.url],
+      fetch: (url, init) => store.node.fetch(new Request(url, init)),
+      timers: { nowMs: () => nowMs, after },
+      timeoutMs: 60_000,
+    });
+    const mirror = await kv.mirror("db/");
+    const quiet = mirror.state.entry("quiet");
+    if (slowPart === "copy") Object.defineProperty(quiet, "value", { get: work });
+    const writing = Promise.all(Array.from({ length: 50 }, () => store.increment("db/a")));
+    for await (const state of mirror.states()) {
+      if (slowPart === "reader") work();
+      if (Number(state.get("a")) === 50) break;
+    }
+    await writing;
+    assertEquals(stepsMax, 1);
+  });
+}
+
+storeTest(
+  "a validator that throws makes a value invalid, in a running mirror only",
+  async (store) => {
+    const { kv, errors, requests } = store.program();
+    const schema = z.string().transform((text) => new URL(text).host);
+    const reported: Error[] = [];
+    const lenient = kv.collection("urls/", schema, { onInvalid: (error) => reported.push(error) });
+    const skipping = await lenient.mirror();
+    const holding = await kv.collection("urls/", schema).mirror();
+    await store.pass(500);
+    requests.length = 0;
+    await store.program().kv.txn().then(put("urls/a", "?"), put("urls/b", "http://b")).commit();
+    await store.pass(3_000);
+    assertEquals([valuesOf(skipping), valuesOf(holding), requests], [{ b: "b" }, {}, []]);
+    for (const [error] of [reported, errors]) {
+      assert(error instanceof SchemaError && error.key === "a" && error.cause instanceof TypeError);
+    }
+    await assertRejects(() => lenient.get("a"), TypeError);
+    await assertRejects(() => lenient.mirror(), TypeError);
+    await kv.delete("urls/a");
+    await store.until(() => holding.get("b") === "b");
+  },
+);
+
+storeTest("a mirror recovers when an invalid key is gone after a reset", async (store) => {
+  const { kv, errors } = store.program();
+  await kv.put("ports/a", 1);
+  const backup = await store.backUp();
+  await kv.put("ports/a", 2);
+  const mirror = await kv.collection("ports/", z.int()).mirror();
+  await kv.put("ports/b", "x");
+  await store.until(() => errors.length > 0);
+  await store.restore(backup);
+  await store.until(() => mirror.get("a") === 1);
+  assertEquals((await mirror.states().next()).value?.size, 1);
 });

@@ -39,8 +39,8 @@ export const FLEET: readonly Mutant[] = [
     row: "own 453",
     bug: "a registration takes a key that somebody else has created",
     file: REGISTRATION,
-    anchor: "return report(takenError(this.key));",
-    replacement: "report(takenError(this.key));",
+    anchor: "return this.#report(takenError(",
+    replacement: "this.#report(takenError(",
     killer: fleetSeeds("I92"),
   },
   {

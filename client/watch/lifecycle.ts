@@ -1,0 +1,107 @@
+// The start and the end of a mirror or a registration.
+
+import type { Outcome } from "@raftkv/core/api";
+import { KvError, withCause } from "../kv_error.ts";
+import { causeOf, NO_LEADER, type Reporter } from "../request/reporter.ts";
+import { type RequestOptions, TIMEOUT_MS_DEFAULT, timeoutMsOf } from "../request_options.ts";
+import { onAbort, RequestScope } from "../time/request_scope.ts";
+import type { WatcherContext } from "./watcher.ts";
+
+/** The parts of a client that mirrors and registrations use. */
+export interface LifecycleContext extends WatcherContext, Pick<Reporter, "report" | "warn"> {
+  /** The time limit of the client's requests. */
+  readonly timeoutMs: number;
+  /** Returns the reason why requests are being retried. */
+  readonly obstacle: () => Error | undefined;
+}
+
+/** The call that opens a mirror or a registration. */
+export interface LifecycleOptions extends Pick<RequestOptions, "signal" | "timeoutMs"> {
+  /** Its name in messages, such as `mirror of "flags/"`. */
+  readonly what: string;
+  /** The outcome of a wait that has timed out. */
+  readonly outcome: Outcome;
+}
+
+/** Limits or explains the wait for the start, and ends with the caller's signal or the client. */
+export class Lifecycle {
+  /** Its signal is aborted at the end. */
+  readonly scope: RequestScope;
+  /** A failure that the owner has reported, and that still holds it up. */
+  failure: Error | undefined;
+  readonly #context: LifecycleContext;
+  readonly #options: LifecycleOptions;
+  readonly #ending = new AbortController();
+  readonly #cancelTimer: (() => void) | undefined;
+  #hasStarted = false;
+
+  constructor(context: LifecycleContext, options: LifecycleOptions) {
+    this.#context = context;
+    this.#options = options;
+    this.#cancelTimer = this.#setTimer();
+    const signals = [context.closed, options.signal, this.#ending.signal];
+    this.scope = new RequestScope(context.timers, Infinity, signals);
+    if (this.scope.signal.aborted) this.#onEnd();
+    else onAbort(this.scope.signal, () => this.#onEnd());
+  }
+
+  /** Whether the first load or write has succeeded. */
+  get hasStarted(): boolean {
+    return this.#hasStarted;
+  }
+
+  /** Records a successful load or write. */
+  onSuccess(): void {
+    if (!this.#hasStarted) this.#cancelTimer?.();
+    this.#hasStarted = true;
+  }
+
+  /** Aborts the signal of the scope. */
+  end(reason?: unknown): void {
+    this.#ending.abort(reason);
+  }
+
+  /** Returns the error of a wait whose time is over. */
+  timeoutOf(timeoutMs: number): KvError {
+    const { what, outcome } = this.#options;
+    const message = `Gave up waiting for the ${what} after ${timeoutMs} ms`;
+    const error = new KvError(message, { code: "timeout", retryable: true, outcome });
+    return withCause(error, this.#cause());
+  }
+
+  #setTimer(): (() => void) | undefined {
+    const { warn, timeoutMs: usualMs } = this.#context;
+    const timeoutMs = timeoutMsOf(this.#options, Infinity);
+    if (timeoutMs < Infinity) {
+      return this.#afterPings(timeoutMs, () => this.end(this.timeoutOf(timeoutMs)));
+    }
+    return warn && this.#afterPings(usualMs < Infinity ? usualMs : TIMEOUT_MS_DEFAULT, () => {
+      const waiting = new Error(`Still waiting for the ${this.#options.what}`);
+      warn(this.failure ?? withCause(waiting, this.#cause()));
+    });
+  }
+
+  /** Sets a timer, and pings halfway: only that tells a node without a leader from a silent one. */
+  #afterPings(delayMs: number, ring: () => void): () => void {
+    const { timers, endpoints, check } = this.#context;
+    const ping = () => endpoints.urls.forEach((url) => void check(url));
+    const cancels = [timers.after(delayMs / 2, ping), timers.after(delayMs, ring)];
+    return () => cancels.forEach((cancel) => cancel());
+  }
+
+  #cause(): Error {
+    const { endpoints, obstacle } = this.#context;
+    const leaderless = endpoints.responsiveUrls.find((url) => endpoints.lacksLeader(url));
+    const outage = leaderless === undefined ? obstacle() : causeOf(leaderless, NO_LEADER);
+    return outage ?? this.failure ?? new Error(`No result from ${endpoints.urls.join(", ")}`);
+  }
+
+  #onEnd(): void {
+    this.#cancelTimer?.();
+    this.scope.dispose();
+    if (!this.#hasStarted || this.scope.signal.reason?.name !== "TimeoutError") return;
+    const message = `Closed the ${this.#options.what}: Its signal has timed out; ` +
+      "to limit only the wait at the start, use timeoutMs";
+    this.#context.report(new Error(message, { cause: this.scope.signal.reason }));
+  }
+}

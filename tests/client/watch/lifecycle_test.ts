@@ -1,0 +1,98 @@
+// A mirror and a registration limit or explain their wait at the start, and never end in silence.
+
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { type ConnectedClient, KvError, type MirrorOptions } from "@raftkv/client";
+import { FakeNetwork, TRANSPORTS } from "../fake_network.ts";
+import { storeTest } from "../virtual_store.ts";
+
+type Open = (kv: ConnectedClient, options?: MirrorOptions) => Promise<unknown>;
+
+const CALLS: Readonly<Record<string, Open>> = {
+  mirror: (kv, options) => kv.mirror("a", options),
+  registration: (kv, options) => kv.register("a", 1, options),
+};
+
+/** Collects the warnings of the console. */
+function captureWarnings(): string[] & Disposable {
+  const { warn } = console;
+  const lines: string[] = [];
+  console.warn = (line) => lines.push(line);
+  return Object.assign(lines, { [Symbol.dispose]: () => void (console.warn = warn) });
+}
+
+for (const [name, open] of Object.entries(CALLS)) {
+  storeTest(`a ${name} that times out names the cause, and leaves nothing`, async (store) => {
+    store.stop();
+    const { kv, requests, timers } = store.program();
+    await assertRejects(() => open(kv, { timeoutMs: NaN }), RangeError);
+    const { code, message } = await assertRejects(() => open(kv, { timeoutMs: 2_000 }), KvError);
+    assertEquals(code, "timeout");
+    assertMatch(message, /of "a" after 2000 ms \(.*refused/i);
+    requests.length = 0;
+    store.start();
+    await store.pass(5_000);
+    assertEquals([requests, timers.size], [[], 0]);
+  });
+
+  for (const transport of TRANSPORTS) {
+    Deno.test(`a ${name} that times out without a leader says so (${transport})`, async () => {
+      const network = new FakeNetwork();
+      network.set({ lacksLeader: true });
+      const kv = network.connect(transport);
+      await network.time.run(
+        assertRejects(() => open(kv, { timeoutMs: 2_000 }), KvError, "leader"),
+      );
+      await network.time.run(kv.close());
+    });
+  }
+
+  Deno.test(`a ${name} that waits warns once after the timeout, without onError`, async () => {
+    const network = new FakeNetwork();
+    network.cluster.fault = () => "refuse";
+    using warnings = captureWarnings();
+    const clients = [{}, { onError() {} }]
+      .map((options) => network.connect("HTTP", { ...options, timeoutMs: 2_000 }));
+    for (const kv of clients) open(kv).catch(() => {});
+    await network.time.pass(1_900);
+    assertEquals(warnings.length, 0);
+    await network.time.pass(200);
+    assertMatch(warnings[0]!, /^RaftKV: Still waiting for the \w+ of "a" \(.*ECONNREFUSED/);
+    await network.time.pass(90_000);
+    assertEquals(warnings.length, 1);
+    for (const kv of clients) await network.time.run(kv.close());
+  });
+
+  storeTest(`a ${name} outlives its timeoutMs, and reports a signal's timeout`, async (store) => {
+    const { kv, errors } = store.program();
+    const limit = new AbortController();
+    await open(kv, { timeoutMs: 2_000, signal: limit.signal });
+    await store.pass(3_000);
+    assertEquals(errors, []);
+    limit.abort(new DOMException("Signal timed out", "TimeoutError"));
+    assertMatch(errors.join("\n"), /^Error: Closed the \w+ of "a": .* use timeoutMs$/);
+  });
+}
+
+storeTest(
+  "a registration that times out revokes a key whose write got no response",
+  async (store) => {
+    const program = store.program();
+    program.intercept = async (request, send) => {
+      const response = await send();
+      if (request.startsWith("PUT")) await store.pass(3_000);
+      return response;
+    };
+    const registering = program.kv.register("a", 1, { ttl: 600, timeoutMs: 2_000 });
+    const { kv } = store.program();
+    await store.until(async () => await kv.get("a") !== null);
+    await assertRejects(() => registering, KvError, "Gave up");
+    assertEquals(await kv.get("a"), null);
+  },
+);
+
+storeTest("a registration that times out at a foreign key says so", async (store) => {
+  const { kv } = store.program();
+  await kv.put("a", "foreign");
+  await assertRejects(() => kv.register("a", 1, { timeoutMs: 2_000 }), KvError, "Somebody else");
+  assertEquals(await Array.fromAsync(kv.leases()), []);
+});
