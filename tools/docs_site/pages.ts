@@ -27,6 +27,7 @@ export const GROUPS: readonly Group[] = [
     text: "Build",
     pages: [
       "docs/guides/client.md",
+      "docs/guides/web-frameworks.md",
       "docs/guides/configuration-from-git.md",
       "docs/guides/any-language.md",
       "docs/guides/coordination.md",
