@@ -143,6 +143,7 @@ export {
   type Mirror,
   type MirrorOptions,
   type MirrorState,
+  type Namespace,
   type NewMemberJson,
   type NewTokenAnswer,
   type NodeAnswer,

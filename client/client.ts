@@ -377,6 +377,20 @@ export interface ConnectedClient extends Client {
   register<T>(key: string, value: Storable<T>, options?: RegisterOptions): Promise<Registration>;
 
   /**
+   * Returns a view in which keys, and the names of locks and elections, are relative to `NAME/`. The view
+   * shares the client's connections, and ends with the client.
+   *
+   * @throws {TypeError} unless the name is one plain segment, and neither `deno` nor `raftkv`
+   *
+   * @example
+   * ```ts
+   * declare const kv: ConnectedClient;
+   * await kv.namespace("shop").put("pageSize", 20); // the key shop/pageSize
+   * ```
+   */
+  namespace(name: string): Namespace;
+
+  /**
    * Returns the requests a second, connections and watches of each client of one node.
    *
    * @example
@@ -388,9 +402,44 @@ export interface ConnectedClient extends Client {
   clients(options?: RequestOptions): Promise<ResponseOf<"clients">>;
 }
 
+/**
+ * The methods that a program uses, for one namespace. A range without bounds ends at its borders. The
+ * plain client has this type too. Do not implement it, since new methods may join it.
+ */
+export type Namespace = Pick<
+  ConnectedClient,
+  | "get"
+  | "put"
+  | "delete"
+  | "increment"
+  | "update"
+  | "list"
+  | "listPage"
+  | "count"
+  | "deleteRange"
+  | "deletePrefix"
+  | "txn"
+  | "watch"
+  | "mirror"
+  | "collection"
+  | "lease"
+  | "adoptLease"
+  | "leaseTime"
+  | "register"
+  | "lock"
+  | "tryLock"
+  | "withLock"
+  | "elect"
+  | "elected"
+  | "observe"
+>;
+
 /** The methods that {@linkcode plainMethods} creates. */
 export type PlainMethods =
-  & Omit<ConnectedClient, keyof Kv | "tryLock" | "withLock" | "observe" | "mirror" | "register">
+  & Omit<
+    ConnectedClient,
+    keyof Kv | "tryLock" | "withLock" | "observe" | "mirror" | "register" | "namespace"
+  >
   & ClusterMethods;
 
 /** Creates the methods that need nothing but requests. */

@@ -15,7 +15,7 @@
 
 export type { Claim, ClaimOptions } from "./lease/claim.ts";
 export { ClaimLostError } from "./lease/claim_lost_error.ts";
-export type { Client, ConnectedClient, OptionsOf } from "./client.ts";
+export type { Client, ConnectedClient, Namespace, OptionsOf } from "./client.ts";
 export {
   type BulkOptions,
   type PastEntry,

@@ -15,6 +15,8 @@ import type { Storable } from "./txn/value.ts";
 /** The options of an {@linkcode Updater}. */
 export interface UpdaterContext {
   readonly store: Pick<Kv, "get" | "put">;
+  /** The prefix that `store` adds to each key, if it is a namespace. */
+  readonly prefix?: string;
   readonly timers: Timers;
   readonly random: () => number;
   /** Returns the reason why requests are being retried. */
@@ -42,26 +44,34 @@ const PAUSE_SHARE_MAX = 0.6;
 /** The updates of one client. Those of one key take turns, since only one of them could succeed. */
 export class Updater {
   readonly #context: UpdaterContext;
-  readonly #turns = new Map<string, Limiter>();
+  /** The turns, by the full key. */
+  readonly #turns: Map<string, Limiter>;
 
-  constructor(context: UpdaterContext) {
+  constructor(context: UpdaterContext, turns = new Map<string, Limiter>()) {
     this.#context = context;
+    this.#turns = turns;
+  }
+
+  /** Returns the updater of a namespace, whose updates take turns with these. */
+  within(store: UpdaterContext["store"], prefix: string): Updater {
+    return new Updater({ ...this.#context, store, prefix }, this.#turns);
   }
 
   /** Implements {@linkcode Kv.update}. */
   async update<T>(key: string, change: Change<T>, options: PutOptions): Promise<PutAnswer> {
-    const { timers, closed, obstacle } = this.#context;
+    const { timers, closed, obstacle, prefix = "" } = this.#context;
+    const fullKey = prefix + key;
     const timeoutMs = timeoutMsOf(options, this.#context.timeoutMs);
-    const turns = this.#turns.get(key) ??
+    const turns = this.#turns.get(fullKey) ??
       new Limiter({ timers, obstacle, places: 1, holdMsMax: TURN_MS_MAX });
-    this.#turns.set(key, turns);
+    this.#turns.set(fullKey, turns);
     try {
       return await turns.run({ timeoutMs, signal: options.signal }, async (leftMs) => {
         const scope = new RequestScope(timers, leftMs, [closed, options.signal]);
         return await this.#repeat(scope, { key, change, options }).finally(() => scope.dispose());
       });
     } finally {
-      if (this.#turns.get(key)?.isIdle) this.#turns.delete(key);
+      if (this.#turns.get(fullKey)?.isIdle) this.#turns.delete(fullKey);
     }
   }
 

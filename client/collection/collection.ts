@@ -1,6 +1,7 @@
 // Keys under one prefix, whose values have one schema.
 
 import type { DeleteAnswer, Json, PutAnswer } from "@raftkv/core/api";
+import { KeyPrefix } from "../wire/key_prefix.ts";
 import { keepRaw, rawOf } from "../wire/raw_json.ts";
 import {
   type ListOptions,
@@ -65,7 +66,7 @@ export interface CollectionOptions {
  */
 export class Collection<Input, Output> {
   readonly #kv: EntryStore;
-  readonly #prefix: string;
+  readonly #prefix: KeyPrefix;
   readonly #schema: StandardSchema<Input, Output>;
   readonly #onInvalid: CollectionOptions["onInvalid"];
   readonly #watching: LifecycleContext;
@@ -80,7 +81,7 @@ export class Collection<Input, Output> {
     },
   ) {
     this.#kv = kv;
-    this.#prefix = prefix;
+    this.#prefix = new KeyPrefix(prefix);
     this.#schema = schema;
     this.#onInvalid = onInvalid;
     this.#watching = watching;
@@ -96,7 +97,7 @@ export class Collection<Input, Output> {
    * ```
    */
   async get(name: string, options: ReadOptions = {}): Promise<StoredEntry<Output> | null> {
-    const found = await this.#kv.get(this.#prefix + name, options);
+    const found = await this.#kv.get(this.#prefix.add(name), options);
     return found === null ? null : await this.#valid(found);
   }
 
@@ -111,7 +112,7 @@ export class Collection<Input, Output> {
    */
   async put(name: string, value: Input, options: PutOptions = {}): Promise<PutAnswer> {
     const output = await validated(this.#schema, { key: name, value });
-    return await this.#kv.put(this.#prefix + name, output as Json, options);
+    return await this.#kv.put(this.#prefix.add(name), output as Json, options);
   }
 
   /**
@@ -129,7 +130,7 @@ export class Collection<Input, Output> {
     change: (value: Output | null) => Input | Promise<Input>,
     options: PutOptions = {},
   ): Promise<PutAnswer> {
-    return await this.#kv.update(this.#prefix + name, async (found) => {
+    return await this.#kv.update(this.#prefix.add(name), async (found) => {
       const before = found === null ? null : (await this.#typed(found)).value;
       const value = await change(before);
       return await validated(this.#schema, { key: name, value }) as Json;
@@ -146,7 +147,7 @@ export class Collection<Input, Output> {
    * ```
    */
   delete(name: string, options: RemoveOptions = {}): Promise<DeleteAnswer> {
-    return this.#kv.delete(this.#prefix + name, options);
+    return this.#kv.delete(this.#prefix.add(name), options);
   }
 
   /**
@@ -167,7 +168,7 @@ export class Collection<Input, Output> {
     const pages = mayReadMore
       ? { pageSize: Math.min(left, PAGE_SIZE_MAX), ...options, maxItems: Infinity }
       : options;
-    for await (const entry of this.#kv.list({ ...pages, prefix: this.#prefix })) {
+    for await (const entry of this.#kv.list({ ...pages, prefix: this.#prefix.text })) {
       const valid = await this.#valid(entry);
       if (valid === null) continue;
       yield valid;
@@ -192,10 +193,13 @@ export class Collection<Input, Output> {
     const name = after?.entry?.key ?? after?.key;
     const position = name === undefined
       ? {}
-      : { after: { revision: after?.revision ?? 0, key: this.#prefix + name } };
+      : { after: { revision: after?.revision ?? 0, key: this.#prefix.add(name) } };
     // The node cannot tell which puts become deletions here.
     const asked = only === "delete" && this.#onInvalid !== undefined ? unfiltered : options;
-    return this.#typedEvents(this.#kv.watch({ ...asked, ...position, prefix: this.#prefix }), only);
+    return this.#typedEvents(
+      this.#kv.watch({ ...asked, ...position, prefix: this.#prefix.text }),
+      only,
+    );
   }
 
   /**
@@ -212,7 +216,7 @@ export class Collection<Input, Output> {
   mirror(options: MirrorOptions = {}): Promise<Mirror<Output>> {
     return Mirror.open(this.#watching, {
       ...options,
-      prefix: this.#prefix,
+      prefix: this.#prefix.text,
       convert: (entry, { isLoaded }) => this.#valid(entry, { isThrowInvalid: isLoaded }),
     });
   }
@@ -241,7 +245,7 @@ export class Collection<Input, Output> {
       : { prevKv: prevKv && await this.#valid(prevKv, { isReported: false }) };
     const entry = event.type === "put" ? await this.#valid(event.entry) : null;
     if (entry !== null) return { type: "put", revision, entry, ...before };
-    const key = this.#nameOf(event.type === "put" ? event.entry.key : event.key);
+    const key = this.#prefix.remove(event.type === "put" ? event.entry.key : event.key);
     return { type: "delete", revision, key, ...before };
   }
 
@@ -256,7 +260,7 @@ export class Collection<Input, Output> {
     } catch (thrown) {
       const isInvalid = thrown instanceof SchemaError;
       if (!isInvalid && !isThrowInvalid) throw thrown;
-      const error = isInvalid ? thrown : schemaErrorOf(this.#nameOf(entry.key), thrown);
+      const error = isInvalid ? thrown : schemaErrorOf(this.#prefix.remove(entry.key), thrown);
       if (onInvalid === undefined) throw error;
       if (isReported) await onInvalid(error);
       return null;
@@ -264,12 +268,8 @@ export class Collection<Input, Output> {
   }
 
   async #typed(entry: Entry): Promise<StoredEntry<Output>> {
-    const key = this.#nameOf(entry.key);
+    const key = this.#prefix.remove(entry.key);
     const value = await validated(this.#schema, { key, value: entry.value });
     return keepRaw({ ...entry, key, value }, rawOf(entry));
-  }
-
-  #nameOf(key: string): string {
-    return key.slice(this.#prefix.length);
   }
 }

@@ -1,7 +1,7 @@
 // A lock or a leadership as its holder sees it.
 
 import type { RequestOptions } from "../request_options.ts";
-import { type Compare, when } from "../txn/compare.ts";
+import { type Compare, HAS_FULL_KEY, when } from "../txn/compare.ts";
 import { ClaimLostError } from "./claim_lost_error.ts";
 
 /** The functions of the client that keep and give up a {@linkcode Claim}. */
@@ -35,7 +35,7 @@ export interface ClaimOptions {
  * ```
  */
 export class Claim implements AsyncDisposable {
-  /** Its key in the store. */
+  /** Its key in the store, also if it belongs to a namespace. */
   readonly key: string;
   /**
    * The fencing token: greater than that of every earlier holder. A protected resource should
@@ -60,7 +60,8 @@ export class Claim implements AsyncDisposable {
   }
 
   /**
-   * Returns the condition that it is still held, for transactions that depend on it.
+   * Returns the condition that it is still held, for transactions that depend on it. It means the same
+   * in every namespace and in the plain client.
    *
    * @example
    * ```ts
@@ -70,7 +71,8 @@ export class Claim implements AsyncDisposable {
    * ```
    */
   held(): Compare {
-    return when(this.key).createRevision("=", this.token);
+    const { json } = when(this.key).createRevision("=", this.token);
+    return { json: { ...json, [HAS_FULL_KEY]: true } };
   }
 
   /**

@@ -1,6 +1,6 @@
 // Keeps a key in the store for as long as a program runs.
 
-import { KvError } from "../kv_error.ts";
+import { checkKey, KvError } from "../kv_error.ts";
 import type { Kv } from "../kv.ts";
 import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
 import { backoffMs } from "../time/backoff.ts";
@@ -82,6 +82,7 @@ export class Registration implements AsyncDisposable {
 
   /** Resolves once the key is in the store. */
   static async open(context: RegistrationContext, wanted: Wanted): Promise<Registration> {
+    checkKey(wanted.key);
     const registration = new Registration(context, wanted);
     await Promise.race([registration.#values.newest.settled.promise, registration.#keeping]);
     if (!registration.#lifecycle.hasStarted) throw registration.#scope.signal.reason;

@@ -12,6 +12,9 @@ export interface Compare {
   readonly json: Readonly<Record<string, unknown>>;
 }
 
+/** Marks the JSON of a condition to whose key a namespace must not add its prefix. It is not sent. */
+export const HAS_FULL_KEY: unique symbol = Symbol.for("raftkv.hasFullKey");
+
 /** A state of a key: an entry that was read, or the result of a write. */
 export interface Seen {
   /** The revision of its last change. */

@@ -4,13 +4,14 @@ import type { Kv } from "../kv.ts";
 import { type ListOptions, PAGE_SIZE_MAX, type ReadOptions } from "../options.ts";
 import { type Selection, selectionFields } from "../txn/selection.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
+import type { WatchOptions } from "./watch_event.ts";
 import type { ListedState } from "./watcher.ts";
 
 /** Iterates over entries up to the wanted number. */
-export async function* entriesOf(
+export async function* entriesOf<T>(
   listPage: Kv["listPage"],
   options: ListOptions,
-): AsyncGenerator<StoredEntry, void, undefined> {
+): AsyncGenerator<StoredEntry<T>, void, undefined> {
   const { maxItems = Infinity, limit, pageSize = limit } = options;
   if (Number.isNaN(Number(maxItems))) throw new RangeError(`Cannot list: maxItems is ${maxItems}`);
   let left = maxItems;
@@ -19,7 +20,7 @@ export async function* entriesOf(
     const most = Math.min(left, pageSize ?? (left === Infinity ? Infinity : PAGE_SIZE_MAX));
     const size = most === Infinity ? {} : { limit: most };
     const { items, cursor } = await listPage({ ...options, ...place, ...size });
-    yield* items;
+    yield* items as readonly StoredEntry<T>[];
     if (cursor === null) return;
     left -= items.length;
     place = { cursor };
@@ -41,4 +42,15 @@ export async function stateOf(
     entries.push(...items);
   }
   return { revision, entries };
+}
+
+/** Returns all entries of a watch's keys at one revision. */
+export function watchedStateOf(
+  listPage: Kv["listPage"],
+  watched: WatchOptions,
+): Promise<ListedState> {
+  const { key, signal } = watched;
+  // No other key is between a key and the same key with a zero byte.
+  const selection = key === undefined ? watched : { start: key, end: `${key}\0` };
+  return stateOf(listPage, selection, signal === undefined ? {} : { signal });
 }

@@ -35,10 +35,10 @@ export interface MirrorSource<T> extends MirrorOptions {
    *
    * @throws {SchemaError} if the mirror must not show a state with this entry
    */
-  readonly convert: (
+  readonly convert?: (
     entry: StoredEntry,
     mirror: { readonly isLoaded: boolean },
-  ) => StoredEntry<T> | Promise<StoredEntry<T> | null>;
+  ) => Promise<StoredEntry<T> | null>;
 }
 
 /** The time that copies and their readers may take before the event loop gets a turn. */
@@ -218,7 +218,7 @@ export class Mirror<T = Json> implements AsyncDisposable {
 
   async #stage(key: string, entry: StoredEntry | null): Promise<void> {
     this.#scope.signal.throwIfAborted();
-    const { prefix, convert } = this.#source;
+    const { prefix, convert = (entry: StoredEntry) => entry as StoredEntry<T> } = this.#source;
     const name = key.slice(prefix.length);
     const isLoaded = this.#lifecycle.hasStarted;
     try {

@@ -21,7 +21,7 @@ const PROGRAM = `
   for (const webSocket of [undefined, false]) {
     await using kv = connect({ endpoints: [url], ...webSocket === false ? { webSocket } : {} });
     for (const { name, run } of CASES) {
-      await run({ kv, prefix: webSocket + name }).catch((cause) => {
+      await run({ kv, root: kv, prefix: webSocket + name }).catch((cause) => {
         throw new Error(name, { cause });
       });
     }

@@ -1,11 +1,13 @@
 // One guarantee of a `Kv`, as a program that checks it.
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { type Kv, KvError } from "@raftkv/client";
+import { type Kv, KvError, type Namespace } from "@raftkv/client";
 
 /** A store, and a key prefix that no other case uses. */
-export interface Ground<Store extends Kv = Kv> {
+export interface Ground<Store = Pick<Kv, keyof Kv & keyof Namespace>> {
   readonly kv: Store;
+  /** The whole store with all rights, of which `kv` may be a namespace. */
+  readonly root: Kv;
   readonly prefix: string;
 }
 

@@ -244,10 +244,10 @@ export const CASES: readonly Case[] = [
   },
   {
     name: "a lease is listed with its keys, and ends when whoever adopted it disposes of it",
-    async run({ kv, prefix }) {
+    async run({ kv, root, prefix }) {
       const lease = await kv.lease({ ttl: 60 });
       await kv.put(`${prefix}leased`, 1, { lease });
-      assert((await all(kv.leases())).includes(lease.id));
+      assert((await all(root.leases())).includes(lease.id));
       const time = await kv.leaseTime(lease.id);
       assertEquals([time?.grantedTtl, time?.keys], [60, [`${prefix}leased`]]);
       const adopted = await kv.adoptLease(lease.id);
@@ -260,11 +260,11 @@ export const CASES: readonly Case[] = [
   },
   {
     name: "a lock is a key, which is gone once the lock is disposed of",
-    async run({ kv, prefix }) {
+    async run({ kv, root, prefix }) {
       const lock = await kv.lock(`${prefix}lock`, { ttl: 60 });
-      assertEquals((await kv.get(lock.key))?.createRevision, lock.token);
+      assertEquals((await root.get(lock.key))?.createRevision, lock.token);
       await lock[Symbol.asyncDispose]();
-      assertEquals(await kv.get(lock.key), null);
+      assertEquals(await root.get(lock.key), null);
     },
   },
   {

@@ -1,13 +1,14 @@
 // Cases for what the client of `connect` adds to a `Kv`, as far as any one node can serve it.
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { type ConnectedClient, put, remove } from "@raftkv/client";
+import { type ConnectedClient, type Namespace, put, remove } from "@raftkv/client";
 import { until } from "../../support/harness/until.ts";
 import { type Case, fails, type Ground } from "./case.ts";
 
 const keysOf = (items: readonly { readonly key: string }[]) => items.map(({ key }) => key);
 
-export const CLIENT_CASES: readonly Case<Ground<ConnectedClient>>[] = [
+/** Those for the methods that a namespace has too. */
+export const PROGRAM_CASES: readonly Case<Ground<Namespace>>[] = [
   {
     name: "a mirror shows whole revisions, and keeps the last when it is closed",
     async run({ kv, prefix }) {
@@ -61,6 +62,10 @@ export const CLIENT_CASES: readonly Case<Ground<ConnectedClient>>[] = [
       await leaders.return();
     },
   },
+];
+
+export const CLIENT_CASES: readonly Case<Ground<ConnectedClient>>[] = [
+  ...PROGRAM_CASES,
   {
     name: "keys are found by their folder, their size and their value",
     async run({ kv, prefix }) {

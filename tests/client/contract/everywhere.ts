@@ -48,7 +48,7 @@ export async function* runCases({ client, vacantUrl }: RunOptions): AsyncGenerat
     for (const [at, { name, run }] of ALL_CASES.entries()) {
       let error: string | null = null;
       try {
-        await run({ kv, prefix: `case/${at}/`, connect: open, vacantUrl, usage });
+        await run({ kv, root: kv, prefix: `case/${at}/`, connect: open, vacantUrl, usage });
       } catch (thrown) {
         error = thrown instanceof Error ? `${thrown.stack}` : String(thrown);
       }

@@ -3,8 +3,11 @@
 
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import type { ConnectedClient } from "@raftkv/client";
+import { prefixesOfNamespace } from "../../../client/namespace/name.ts";
 import { until } from "../../support/harness/until.ts";
 import { type Case, fails, type Ground } from "./case.ts";
+import { CASES } from "./cases.ts";
+import { PROGRAM_CASES } from "./client_cases.ts";
 
 /** A cluster that no other case uses meanwhile. */
 export interface OperatorGround extends Ground<ConnectedClient> {
@@ -52,6 +55,25 @@ export const OPERATOR_CASES: readonly Case<OperatorGround>[] = [
         assert(!namesOf(await kv.auth.tokens()).includes("shop"));
       } finally {
         await app.close();
+      }
+    },
+  },
+  {
+    name: "the contract holds inside a namespace, with a token for only that namespace",
+    async run({ kv: root, connect }) {
+      const prefixes = prefixesOfNamespace("team");
+      await root.auth.putRole("team", { read: prefixes, write: prefixes });
+      const team = connect((await root.auth.createToken("team", { roles: ["team"] })).token);
+      try {
+        const kv = team.namespace("team");
+        for (const [at, { run }] of [...CASES, ...PROGRAM_CASES].entries()) {
+          await run({ kv, root, prefix: `case/${at}/` });
+        }
+        await kv.deletePrefix("case/");
+        assertEquals([await kv.count(), await kv.count({ start: "a" })], [0, 0]);
+        await fails("permission_denied", () => team.namespace("team2").lock("a"));
+      } finally {
+        await team.close();
       }
     },
   },

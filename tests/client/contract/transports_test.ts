@@ -45,7 +45,7 @@ for (const [transport, { open, sockets: expected }] of Object.entries(TRANSPORTS
       const before = sockets;
       const kv = await open();
       try {
-        await run({ kv, prefix: "case/" });
+        await run({ kv, root: kv, prefix: "case/" });
         assertEquals(sockets - before, expected, "one socket for all");
       } finally {
         await kv.close();
@@ -57,6 +57,6 @@ for (const [transport, { open, sockets: expected }] of Object.entries(TRANSPORTS
 for (const { name, run } of CLIENT_CASES) {
   Deno.test(`over HTTP, ${name}`, async () => {
     await using kv = await remote({ webSocket: false });
-    await run({ kv, prefix: "case/" });
+    await run({ kv, root: kv, prefix: "case/" });
   });
 }

@@ -2,6 +2,7 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { type EventPlace, put, remove, type WatchEvent } from "@raftkv/client";
+import { until } from "../../support/harness/until.ts";
 import type { Case } from "./case.ts";
 
 const keyOf = (event: WatchEvent | undefined) =>
@@ -65,14 +66,20 @@ export const WATCH_CASES: readonly Case[] = [
   },
   {
     name: "a watch whose next revision is no longer kept begins anew",
-    async run({ kv, prefix }) {
+    async run({ kv, root, prefix }) {
       const { revision } = await kv.put(`${prefix}a`, 1);
       const last = await kv.put(`${prefix}a`, 2);
-      await kv.compact(last.revision);
-      const events = kv.watch({ prefix, after: { revision: revision - 1 } });
-      const { value } = await events.next();
-      assertEquals(value?.type === "reset" && value.entries.map((each) => each.value), [2]);
-      await events.return();
+      await root.compact(last.revision);
+      // A follower serves the history until it has applied the compaction.
+      const { entries } = await until("a watch to begin anew", async () => {
+        const events = kv.watch({ prefix, after: { revision: revision - 1 } });
+        const { value } = await events.next();
+        await events.return();
+        if (value?.type === "reset") return value;
+        assertEquals(value?.revision, revision);
+        return null;
+      });
+      assertEquals(entries.map((each) => each.value), [2]);
     },
   },
 ];

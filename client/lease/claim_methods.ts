@@ -1,0 +1,63 @@
+// The locks and elections of a client or a namespace, by their names.
+
+import type { Client } from "../client.ts";
+import type { Value } from "../txn/value.ts";
+import { follow, type WatcherContext } from "../watch/watcher.ts";
+import { Claim } from "./claim.ts";
+import { ELECTIONS, LOCKS } from "./claim_keys.ts";
+import type { ClaimStore } from "./claim_store.ts";
+import { claim, firstOf, tryClaim } from "./mutex.ts";
+import { electedOf, leadersOf } from "./observe.ts";
+
+/** The methods that {@linkcode claimMethods} creates. */
+export type ClaimMethods = Pick<
+  Client,
+  "lock" | "tryLock" | "withLock" | "elect" | "elected" | "observe"
+>;
+
+/** The parts of a client that they use. */
+export interface ClaimContext {
+  readonly claims: ClaimStore;
+  readonly watching: WatcherContext;
+}
+
+/** Creates the methods for the names that begin with a prefix. They take the names without it. */
+export function claimMethods({ claims, watching }: ClaimContext, namePrefix: string): ClaimMethods {
+  /** Returns the prefix of a queue. It is encoded, so that no queue contains the keys of another. */
+  const queueOf = (kind: string, name: string) =>
+    `${kind}${encodeURIComponent(namePrefix + name)}/`;
+  return {
+    async lock(name, options = {}) {
+      const request = { what: `lock ${name}`, value: null, options };
+      return new Claim(await claim(claims, queueOf(LOCKS, name), request));
+    },
+
+    async tryLock(name, options = {}) {
+      const request = { what: `lock ${name}`, value: null, options };
+      const hold = await tryClaim(claims, queueOf(LOCKS, name), request);
+      return hold === null ? null : new Claim(hold);
+    },
+
+    async withLock(name, work, options = {}) {
+      const request = { what: `lock ${name}`, value: null, options, isBusy: true };
+      const hold = await claim(claims, queueOf(LOCKS, name), request);
+      return await hold.releaseAfter(() => work(new Claim(hold)));
+    },
+
+    async elect(name, { value = null, ...options } = {}) {
+      const request = { what: `leadership of ${name}`, value: value as Value, options };
+      return new Claim(await claim(claims, queueOf(ELECTIONS, name), request));
+    },
+
+    async elected(name, options = {}) {
+      const { entries } = await claims.entries(queueOf(ELECTIONS, name), options);
+      return electedOf(firstOf(entries));
+    },
+
+    observe(name, { signal } = {}) {
+      const prefix = queueOf(ELECTIONS, name);
+      const queue = { ...signal && { signal }, prefix, initial: true, bookmarks: true };
+      return leadersOf(follow({ ...watching, marksRevisions: true }, queue));
+    },
+  };
+}

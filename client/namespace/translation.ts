@@ -1,0 +1,115 @@
+// Translates the requests of a namespace into those of the store, and the responses back. Each type of
+// message has its own function, so no value is ever taken for a key.
+
+import type { TypeOf } from "@raftkv/core/api";
+import { checkKey, KvError, type KvErrorCode } from "../kv_error.ts";
+import { HAS_FULL_KEY } from "../txn/compare.ts";
+import type { Selection } from "../txn/selection.ts";
+import type { TxnAnswer, TxnFields } from "../txn/txn.ts";
+import { KeyPrefix } from "../wire/key_prefix.ts";
+import type { WatchMessageEvent } from "../wire/watch_message.ts";
+import { namespacePrefix } from "./name.ts";
+
+/** The keys that a request names. */
+type Keys = Selection & { readonly key?: string };
+
+/** The operations of a transaction that name their keys as {@linkcode Keys}. */
+const OPERATIONS: readonly string[] = ["get", "put", "delete", "range", "increment"];
+
+/** The translation for one namespace. */
+export class Translation {
+  readonly prefix: KeyPrefix;
+  readonly #name: string;
+  /** The first key after the namespace. */
+  readonly #end: string;
+
+  /** @throws {TypeError} if the name is not that of a namespace */
+  constructor(name: string) {
+    this.prefix = new KeyPrefix(namespacePrefix(name));
+    this.#name = name;
+    // "0" is the character after "/".
+    this.#end = `${name}0`;
+  }
+
+  /** @throws {KvError} `invalid_key`, also for the empty key, which the prefix would hide */
+  fullKey(key: string): string {
+    checkKey(key);
+    return this.prefix.add(key);
+  }
+
+  /** Translates a request for a key or a range. One that names neither gets the whole namespace. */
+  fullRange<Request extends Keys>(request: Request): Request {
+    const { key, start, end, prefix = namesKeys(request) ? undefined : "" } = request;
+    return {
+      ...request,
+      ...key !== undefined && { key: this.fullKey(key) },
+      ...prefix !== undefined && { prefix: this.prefix.add(prefix) },
+      ...(start !== undefined || end !== undefined) && {
+        start: this.prefix.add(start ?? ""),
+        end: end === undefined ? this.#end : this.prefix.add(end),
+      },
+    };
+  }
+
+  /** Translates a request that must name its keys, as a deletion must. `code` is that of a node's refusal. */
+  fullNamedRange<Request extends Keys>(request: Request, code: KvErrorCode): Request {
+    if (namesKeys(request)) return this.fullRange(request);
+    throw invalid(code, "Cannot select keys: None are named; for all keys, pass an empty prefix");
+  }
+
+  fullTxn({ compare, success, failure }: TxnFields): TxnFields {
+    return {
+      compare: (compare as Keys[])
+        .map((each) => HAS_FULL_KEY in each ? each : this.fullNamedRange(each, "invalid_body")),
+      success: success.map((each) => this.#fullOperation(each)),
+      failure: failure.map((each) => this.#fullOperation(each)),
+    };
+  }
+
+  relativeTxn(answer: TxnAnswer): TxnAnswer {
+    return { ...answer, responses: answer.responses.map((each) => this.#relativeResponse(each)) };
+  }
+
+  relativeEvent(event: WatchMessageEvent): WatchMessageEvent {
+    const { prefix } = this;
+    const previous = event.prevKv && { prevKv: prefix.removeFrom(event.prevKv) };
+    return event.type === "put"
+      ? { ...event, ...previous, kv: prefix.removeFrom(event.kv) }
+      : { ...event, ...previous, key: prefix.remove(event.key) };
+  }
+
+  /** Translates the message of a node's refusal. If that names a key, the key is its first quotation. */
+  relativeMessage({ code, message }: Pick<KvError, "code" | "message">): string {
+    const at = message.indexOf('"') + 1;
+    const mayNameKey = code === "permission_denied" || code === "duplicate_key";
+    if (!mayNameKey || !message.startsWith(this.prefix.text, at)) return message;
+    const relative = message.slice(0, at) + this.prefix.remove(message.slice(at));
+    return `In the namespace ${this.#name}: ${relative}`;
+  }
+
+  #fullOperation(operation: unknown): Record<string, Keys> {
+    const entries = Object.entries(operation as Record<string, Keys>).map(([kind, fields]) => {
+      if (OPERATIONS.includes(kind)) return [kind, this.fullNamedRange(fields, "invalid_body")];
+      throw invalid("invalid_body", `Cannot use the operation ${kind} in a namespace`);
+    });
+    return Object.fromEntries(entries);
+  }
+
+  #relativeResponse(response: TypeOf<"OperationResponse">): TypeOf<"OperationResponse"> {
+    const { get, put, delete: deleted, range } = response;
+    const relative = this.prefix.removeFrom.bind(this.prefix);
+    if (get?.kv) return { get: { kv: relative(get.kv) } };
+    if (put?.prevKv) return { put: { ...put, prevKv: relative(put.prevKv) } };
+    if (deleted?.prevKvs) return { delete: { ...deleted, prevKvs: deleted.prevKvs.map(relative) } };
+    if (range) return { range: { ...range, items: range.items.map(relative) } };
+    return response;
+  }
+}
+
+function namesKeys({ key, prefix, start, end }: Keys): boolean {
+  return [key, prefix, start, end].some((each) => each !== undefined);
+}
+
+function invalid(code: KvErrorCode, message: string): KvError {
+  return new KvError(message, { code, retryable: false, outcome: "not_applied" });
+}

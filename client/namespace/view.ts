@@ -1,0 +1,140 @@
+// A view of a client in which all keys and names are relative to a namespace.
+//
+// The view translates the basic requests and the messages of watches. Lists, updates, mirrors,
+// registrations and collections run on top of those, as they do in the plain client.
+
+import type { Client, Namespace } from "../client.ts";
+import { Collection } from "../collection/collection.ts";
+import { type OpenWatch, WatchBroken } from "../connection/watch_stream.ts";
+import { KvError } from "../kv_error.ts";
+import { type ClaimContext, claimMethods } from "../lease/claim_methods.ts";
+import type { Leases } from "../lease/leases.ts";
+import { Registration } from "../lease/registration.ts";
+import type { Requester } from "../request/requester.ts";
+import { selectionFields, under } from "../txn/selection.ts";
+import { type SendTxn, Txn } from "../txn/txn.ts";
+import { incrementFields, incrementResultOf } from "../txn/txn_operation.ts";
+import type { Updater } from "../updater.ts";
+import type { LifecycleContext } from "../watch/lifecycle.ts";
+import { entriesOf, watchedStateOf } from "../watch/listing.ts";
+import { Mirror } from "../watch/mirror.ts";
+import { watch } from "../watch/watcher.ts";
+import { callOf } from "../wire/operation.ts";
+import { Translation } from "./translation.ts";
+
+/** The parts of a client that its views share. */
+export interface ViewContext extends ClaimContext {
+  readonly kv: Client;
+  readonly requester: Requester;
+  readonly leases: Leases;
+  readonly updater: Updater;
+  readonly watching: LifecycleContext;
+}
+
+/** Creates the view of a namespace. It holds nothing that would have to be closed. */
+export function viewOf(context: ViewContext, name: string): Namespace {
+  const { kv, requester, leases, claims: { places } } = context;
+  const translation = new Translation(name);
+  const requests = basicRequests(context, translation);
+  const updater = context.updater.within(requests, translation.prefix.text);
+  const watching: LifecycleContext = {
+    ...context.watching,
+    open: translatedWatch(context.watching.open, translation),
+    list: (watched) => watchedStateOf(requests.listPage, watched),
+  };
+  const view: Namespace = {
+    ...requests,
+    ...claimMethods(context, translation.prefix.text),
+    lease: (options) => kv.lease(options),
+    adoptLease: (id, options) => kv.adoptLease(id, options),
+    update: (key, change, options = {}) => updater.update(key, change, options),
+    list: (options = {}) => entriesOf(requests.listPage, options),
+    watch: (options = {}) => watch(watching, options, (asked) => requester.holdWrites(asked)),
+    mirror: (prefix, options) => Mirror.open(watching, { ...options, prefix }),
+    register: (key, value, options) =>
+      Registration.open({ ...watching, kv: requests, leases, places }, { ...options, key, value }),
+    collection: (prefix, schema, { onInvalid } = {}) =>
+      new Collection(view, prefix, { schema, onInvalid, watching }),
+  };
+  return view;
+}
+
+type BasicRequests = Pick<
+  Namespace,
+  | "get"
+  | "put"
+  | "delete"
+  | "increment"
+  | "listPage"
+  | "count"
+  | "deleteRange"
+  | "deletePrefix"
+  | "txn"
+  | "leaseTime"
+>;
+
+function basicRequests({ kv, requester }: ViewContext, translation: Translation): BasicRequests {
+  const { prefix } = translation;
+  const sendTxn: SendTxn = async (fields, options) => {
+    const call = callOf("txn", { ...translation.fullTxn(fields) });
+    return translation.relativeTxn(await requester.write(call, options).catch(rethrow));
+  };
+  const rethrow = (error: unknown): never => {
+    if (!(error instanceof KvError)) throw error;
+    const message = translation.relativeMessage(error);
+    throw message === error.message ? error : new KvError(message, error);
+  };
+  return {
+    async get<T>(key: string, options = {}) {
+      const found = await kv.get<T>(translation.fullKey(key), options).catch(rethrow);
+      return found && prefix.removeFrom(found);
+    },
+    put: async (key, value, options) =>
+      prefix.removeFrom(await kv.put(translation.fullKey(key), value, options).catch(rethrow)),
+    delete: async (key, options) =>
+      prefix.removeFrom(await kv.delete(translation.fullKey(key), options).catch(rethrow)),
+    async increment(key, options = {}) {
+      const fields = { key: translation.fullKey(key), ...incrementFields(options) };
+      const response = await requester.write(callOf("increment", fields), options).catch(rethrow);
+      return incrementResultOf(prefix.removeFrom(response));
+    },
+    async listPage(options = {}) {
+      const range = translation.fullRange(selectionFields(options));
+      const page = await kv.listPage({ ...options, ...range }).catch(rethrow);
+      return { ...page, items: page.items.map((entry) => prefix.removeFrom(entry)) };
+    },
+    async count(options = {}) {
+      const range = translation.fullRange(selectionFields(options));
+      return await kv.count({ ...options, ...range }).catch(rethrow);
+    },
+    async deleteRange(selection, options) {
+      const range = translation.fullNamedRange(selectionFields(selection), "invalid_argument");
+      return await kv.deleteRange(range, options).catch(rethrow);
+    },
+    deletePrefix: async (relative, options) =>
+      await kv.deletePrefix(prefix.add(under(relative).prefix!), options).catch(rethrow),
+    txn: () => new Txn(sendTxn, { compares: [], then: [], else: [] }),
+    async leaseTime(id, options) {
+      const time = await kv.leaseTime(id, options);
+      if (time === null) return null;
+      const inside = time.keys.filter((key) => key.startsWith(prefix.text));
+      return { ...time, keys: inside.map((key) => prefix.remove(key)) };
+    },
+  };
+}
+
+function translatedWatch(open: OpenWatch, translation: Translation): OpenWatch {
+  return async function* (endpoint, fields, signal) {
+    try {
+      for await (const message of open(endpoint, translation.fullRange(fields), signal)) {
+        yield message.type === "events"
+          ? { ...message, events: message.events.map((event) => translation.relativeEvent(event)) }
+          : message;
+      }
+    } catch (error) {
+      if (!(error instanceof WatchBroken) || error.failure.kind !== "responded") throw error;
+      const { failure } = error;
+      throw new WatchBroken({ ...failure, message: translation.relativeMessage(failure) });
+    }
+  };
+}
