@@ -73,28 +73,36 @@ export interface CliContext {
    * aborted.
    *
    * @param program Its name and arguments.
+   * @param options `lost`: given if the program runs under a lock, and aborted when that is lost, along
+   * with `signal`. Such a program also gets the signals of this process that are no request to stop.
    * @returns Its exit code.
    * @throws {CommandFailure} if it cannot be started
    */
   runProgram(
     program: readonly string[],
-    options: { readonly env: Readonly<Record<string, string>>; readonly signal: AbortSignal },
+    options: {
+      readonly env: Readonly<Record<string, string>>;
+      readonly signal: AbortSignal;
+      readonly lost?: AbortSignal;
+    },
   ): Promise<number>;
   /**
-   * Runs a program with the same standard streams until it ends, and passes SIGHUP, SIGINT and SIGTERM
-   * on to it. Without this method, `runProgram` runs it: every request to stop aborts its signal, and
-   * withheld variables are empty.
+   * Runs a program with the same standard streams until it ends, and passes the signals of this
+   * process on to it. Without this method, `runProgram` runs it: every request to stop aborts its
+   * signal, and withheld variables are empty.
    *
    * @param program Its name and arguments.
-   * @param variables `defaults`: it gets those that are not set. `withheld`: it does not inherit these.
+   * @param options `defaults`: it gets those variables that are not set. `withheld`: it does not inherit
+   * these. `beforeSignal`: awaited before a signal, such as `SIGTERM`, is passed on.
    * @returns Its exit code; 128 plus the number of a signal that ended it.
    * @throws {CommandFailure} if it cannot be started
    */
   superviseProgram?(
     program: readonly string[],
-    variables: {
+    options: {
       readonly defaults: Readonly<Record<string, string>>;
       readonly withheld: readonly string[];
+      readonly beforeSignal?: (signal: string) => Promise<void>;
     },
   ): Promise<number>;
   /**

@@ -7,4 +7,5 @@
 import { run } from "./run.ts";
 import { systemContext } from "./system.ts";
 
-Deno.exit(await run(systemContext(import.meta.url)));
+const context = systemContext(import.meta.url);
+await context.exit(await run(context));

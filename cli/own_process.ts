@@ -2,16 +2,42 @@
 
 const PERMISSIONS = ["read", "write", "net", "env", "run", "sys", "ffi"] as const;
 
+/** The signals that `nohup` and the `&` of a script ignore, except SIGINT, which always stops a command. */
+export const SIGNAL_NUMBERS = { SIGHUP: 1, SIGQUIT: 3 } as const;
+
+type Ignorable = keyof typeof SIGNAL_NUMBERS;
+
 /** Returns Deno's arguments before the script; none if they cannot be read. */
 export function denoArguments(): readonly string[] {
   const [_deno, ...words] = processFile("cmdline").split("\0").slice(0, -1);
   return words.slice(0, -Deno.args.length - 1);
 }
 
-/** Whether the process has inherited an ignored SIGHUP; null if that cannot be read. */
-export function ignoresHangup(): boolean | null {
-  const [, ignored] = /^SigIgn:\s*([\da-f]+)$/m.exec(processFile("status")) ?? [];
-  return ignored === undefined ? null : (BigInt(`0x${ignored}`) & 1n) === 1n;
+let ignored: readonly Ignorable[] | null | undefined;
+
+/**
+ * Returns the signals that the process has inherited as ignored; null if that cannot be read. The first
+ * call must precede every signal listener.
+ */
+export function ignoredAtStart(): readonly Ignorable[] | null {
+  if (ignored === undefined) ignored = readIgnored();
+  return ignored;
+}
+
+function readIgnored(): readonly Ignorable[] | null {
+  const [, lastDigit] = /^SigIgn:\s*[\da-f]*([\da-f])$/m.exec(processFile("status")) ?? [];
+  if (lastDigit === undefined) return null;
+  const bitOf = (name: Ignorable) => 1 << (SIGNAL_NUMBERS[name] - 1);
+  const mask = parseInt(lastDigit, 16) | (hasInputOfNohup() ? bitOf("SIGHUP") : 0);
+  return (["SIGHUP", "SIGQUIT"] as const).filter((name) => (mask & bitOf(name)) !== 0);
+}
+
+/**
+ * Whether standard input is open only for writing, as after GNU's `nohup` has taken a terminal away.
+ * This trace survives npm's launcher, in which Node resets all signals.
+ */
+function hasInputOfNohup(): boolean {
+  return /^flags:\s*\d*1$/m.test(processFile("fdinfo/0"));
 }
 
 /** Whether the process is known to have no controlling terminal. */

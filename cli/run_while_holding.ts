@@ -114,6 +114,7 @@ function runHeld(invocation: Invocation, { claim, stop, holding }: Held): Promis
       ...access,
     },
     signal: AbortSignal.any([claim.signal, stop]),
+    lost: claim.signal,
   });
 }
 

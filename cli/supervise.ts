@@ -1,10 +1,10 @@
 // Runs a program in the place of this one, as far as the context can.
 
 import type { CliContext } from "./context.ts";
-import { stopSignal } from "./stop_signal.ts";
+import { anyAborted, stopSignal } from "./stop_signal.ts";
 
-/** The differences between the variables of a program and those of this process. */
-export type Variables = Parameters<NonNullable<CliContext["superviseProgram"]>>[1];
+/** The variables of a program, and the work that precedes its signals. */
+export type Supervision = Parameters<NonNullable<CliContext["superviseProgram"]>>[1];
 
 /**
  * Runs a program until it ends, and returns its exit code. Requests to stop go to the program.
@@ -14,10 +14,10 @@ export type Variables = Parameters<NonNullable<CliContext["superviseProgram"]>>[
 export async function supervise(
   context: CliContext,
   program: readonly string[],
-  { defaults = {}, withheld = [] }: Partial<Variables> = {},
+  { defaults = {}, withheld = [], ...hooks }: Partial<Supervision> = {},
 ): Promise<number> {
   if (context.superviseProgram !== undefined) {
-    return await context.superviseProgram(program, { defaults, withheld });
+    return await context.superviseProgram(program, { defaults, withheld, ...hooks });
   }
   const isSet = (name: string) => context.env(name) !== undefined;
   const env = Object.fromEntries([
@@ -25,5 +25,7 @@ export async function supervise(
     ...withheld.filter(isSet).map((name) => [name, ""]),
   ]);
   using stop = stopSignal(context);
-  return await context.runProgram(program, { env, signal: stop.signal });
+  const prepared = new AbortController();
+  anyAborted(stop.signal).then(() => hooks.beforeSignal?.("SIGTERM")).then(() => prepared.abort());
+  return await context.runProgram(program, { env, signal: prepared.signal });
 }

@@ -1,17 +1,26 @@
 // The environment of the program in Deno.
 
+import { Supervisor } from "./child/supervisor.ts";
 import { spawnerOf } from "./commands/cluster/child.ts";
-import { CommandFailure, reasonOf } from "./failures.ts";
 import { type CliContext, OutputClosed, type Sink, type StopReason } from "./context.ts";
-import { ignoresHangup, isDetached } from "./own_process.ts";
-import type { Variables } from "./supervise.ts";
+import { ignoredAtStart, isDetached } from "./own_process.ts";
+
+/** The environment of a real process. */
+interface SystemContext extends CliContext {
+  /** Ends the process with the exit code of its command. */
+  exit(code: number): Promise<never>;
+}
 
 /**
  * Returns the environment of this process.
  *
  * @param script The URL of the running script, to start it again as a node.
  */
-export function systemContext(script: string): CliContext {
+export function systemContext(script: string): SystemContext {
+  const ignoresHangup = ignoredAtStart()?.includes("SIGHUP");
+  // Without a listener, Deno would end at this signal after its first half second.
+  if (ignoresHangup) Deno.addSignalListener("SIGHUP", () => {});
+  const supervisor = new Supervisor();
   return {
     args: Deno.args,
     denoVersion: Deno.version.deno,
@@ -27,9 +36,11 @@ export function systemContext(script: string): CliContext {
       const file = await Deno.open(path);
       return { stream: file.readable, sizeBytes: (await file.stat()).size };
     },
-    onStop: stopperOf({ keepsRunning: ignoresHangup() ?? hasNoTerminalStream() }),
-    runProgram,
-    superviseProgram,
+    onStop: stopperOf({ keepsRunning: ignoresHangup ?? hasNoTerminalStream() }),
+    runProgram: (program, options) => supervisor.run(program, options),
+    superviseProgram: (program, options) =>
+      supervisor.supervise(program, options).finally(closeDebuggers()),
+    exit: (code) => supervisor.exit(code),
     giveUpPermissions,
     spawnNode: spawnerOf(script),
   };
@@ -72,81 +83,6 @@ function giveUpPermissions({ measuresDisk = false } = {}): void {
   for (const name of ["run", "ffi"] as const) permissions.revokeSync({ name });
   const sys = { name: "sys" } as const;
   if (!measuresDisk && permissions.querySync(sys).state === "granted") permissions.revokeSync(sys);
-}
-
-async function runProgram(
-  program: readonly string[],
-  { env, signal }: {
-    readonly env: Readonly<Record<string, string>>;
-    readonly signal: AbortSignal;
-  },
-): Promise<number> {
-  const child = spawn(program, env);
-  const stop = () => send(child, "SIGTERM");
-  signal.addEventListener("abort", stop, { once: true });
-  if (signal.aborted) stop();
-  const { code } = await child.status;
-  signal.removeEventListener("abort", stop);
-  return code;
-}
-
-async function superviseProgram(
-  program: readonly string[],
-  { defaults, withheld }: Variables,
-): Promise<number> {
-  const env = Object.fromEntries(Object.entries(defaults).filter(([name]) => !isSet(name)));
-  let child: Deno.ChildProcess | undefined;
-  const listeners = STOP_SIGNALS.map(([signal]) => {
-    // Windows gives Ctrl-C to every program of the console, and any signal that we send would kill.
-    const listener = () => child && Deno.build.os !== "windows" && send(child, signal);
-    Deno.addSignalListener(signal, listener);
-    return () => Deno.removeSignalListener(signal, listener);
-  });
-  listeners.push(closeDebuggers());
-  try {
-    child = withoutVariables(withheld, () => spawn(program, env));
-    return (await child.status).code;
-  } finally {
-    listeners.forEach((unlisten) => unlisten());
-  }
-}
-
-function isSet(name: string): boolean {
-  if (Deno.permissions.querySync({ name: "env", variable: name }).state === "granted") {
-    return Deno.env.has(name);
-  }
-  const message = `Cannot tell whether ${name} is set: Run Deno with --allow-env`;
-  throw new CommandFailure(message, { code: "program_failed" });
-}
-
-/** Unsets variables for a moment. A copy of all others would need the permission to read them. */
-function withoutVariables<T>(names: readonly string[], work: () => T): T {
-  const saved = names.map((name) => [name, Deno.env.get(name)] as const);
-  for (const name of names) Deno.env.delete(name);
-  try {
-    return work();
-  } finally {
-    for (const [name, value] of saved) if (value !== undefined) Deno.env.set(name, value);
-  }
-}
-
-function spawn(
-  [name = "", ...args]: readonly string[],
-  env: Readonly<Record<string, string>>,
-): Deno.ChildProcess {
-  try {
-    return new Deno.Command(name, { args, env }).spawn();
-  } catch (error) {
-    throw new CommandFailure(`Cannot run ${name}: ${reasonOf(error)}`, { code: "program_failed" });
-  }
-}
-
-function send(child: Deno.ChildProcess, signal: Deno.Signal): void {
-  try {
-    child.kill(signal);
-  } catch {
-    // It has ended already, for example by the same Ctrl-C.
-  }
 }
 
 const COLUMNS_DEFAULT = 80;

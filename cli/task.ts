@@ -12,4 +12,7 @@ Deno.env.set("PWD", Deno.cwd());
 Deno.env.delete("INIT_CWD");
 
 const context = systemContext(import.meta.resolve("./main.ts"));
-Deno.exit(await run(Deno.cwd() === projectDirectory ? context : { ...context, projectDirectory }));
+const code = await run(
+  Deno.cwd() === projectDirectory ? context : { ...context, projectDirectory },
+);
+await context.exit(code);

@@ -30,6 +30,27 @@ test("a node, and a command that watches it, close the debugger that SIGUSR1 ope
   await until("it to watch", () => watcher.stdout.includes("all keys"));
   await assertClosesDebugger(watcher);
   await assertStops(watcher);
+
+  const script = `trap 'echo USR1' USR1; trap 'exit 0' TERM
+    echo ready; while read -t 0.05 || [ $? -gt 128 ]; do :; done`;
+  for (const name of ["run", "lock"]) {
+    const wrap = [
+      ...RAFTKV,
+      name,
+      "a",
+      "--node",
+      "http://127.0.0.1:8001",
+      "--",
+      "bash",
+      "-c",
+      script,
+    ];
+    await using wrapper = new Program("nsenter", [...networkOf(node), ...wrap], { env });
+    await until("the program", () => wrapper.stdout.includes("ready"));
+    await assertClosesDebugger(wrapper);
+    await until("the program to get the signal", () => wrapper.stdout.includes("USR1"));
+    await assertStops(wrapper);
+  }
   await assertStops(node);
 });
 

@@ -52,6 +52,16 @@ needs(LINUX).test("the error of a file that is too large has no code", async () 
   });
 });
 
+needs(LINUX).test("a listener for one signal ends the ignoring of SIGHUP", async () => {
+  const signal = await resultOfScript(
+    `Deno.addSignalListener("SIGTERM", () => {});
+    const { signal } = await new Deno.Command("sh", { args: ["-c", "kill -HUP $$"] }).output();
+    console.log(JSON.stringify(signal));`,
+    { flags: ["--allow-run"], limits: "trap '' HUP" },
+  );
+  assertFault(signal === "SIGHUP", { "cli/system.ts": "an ignored SIGHUP needs no listener" });
+});
+
 Deno.test("a worker does not run the modules of --preload", async () => {
   using files = new TemporaryDirectory();
   const preloaded = await resultOfScript(

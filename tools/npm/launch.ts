@@ -7,6 +7,18 @@ import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { onOrphaned } from "./orphaned.ts";
 
+/** The signals that the command line passes on to a program. */
+const SIGNALS = [
+  "SIGHUP",
+  "SIGINT",
+  "SIGQUIT",
+  "SIGTERM",
+  "SIGUSR1",
+  "SIGUSR2",
+  "SIGALRM",
+  "SIGWINCH",
+] as const;
+
 /** Runs the bundle beside this file, passes signals on, and ends with its exit code. */
 export function launch(permissions: readonly string[], v8Flags: string): void {
   const beside = (name: string) => fileURLToPath(new URL(name, import.meta.url));
@@ -22,9 +34,11 @@ export function launch(permissions: readonly string[], v8Flags: string): void {
   ], { stdio: "inherit" });
   child.on("error", fail);
   child.on("exit", (code, signal) => {
+    // After Ctrl-C, a shell ends its script only if the command dies of SIGINT.
+    if (signal === "SIGINT") process.removeAllListeners(signal).kill(process.pid, signal);
     process.exit(signal === null ? code : 128 + constants.signals[signal]);
   });
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+  for (const signal of SIGNALS) {
     // On Windows the console tells the child itself, and kill() would end it at once.
     process.on(signal, () => process.platform === "win32" || child.kill(signal));
   }

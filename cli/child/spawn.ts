@@ -1,0 +1,97 @@
+// Starts a program with what it would inherit if this process were not in between.
+
+import { CommandFailure, reasonOf } from "../failures.ts";
+import { ignoredAtStart, SIGNAL_NUMBERS } from "../own_process.ts";
+import type { Supervision } from "../supervise.ts";
+
+const SIG_IGN = 1n;
+/** More than the size of `struct sigaction` on any processor. */
+const ACTION_BYTES = 256;
+
+/**
+ * Starts a program with the streams and the process group of this process.
+ *
+ * @throws {CommandFailure} if it cannot be started
+ */
+export function spawn(
+  [name = "", ...args]: readonly string[],
+  env: Readonly<Record<string, string>>,
+): Deno.ChildProcess {
+  try {
+    using _ = ignoreAsAtStart();
+    return new Deno.Command(name, { args, env }).spawn();
+  } catch (error) {
+    throw new CommandFailure(`Cannot run ${name}: ${reasonOf(error)}`, { code: "program_failed" });
+  }
+}
+
+/** Sends a signal to a program, unless it has ended. */
+export function send(child: Deno.ChildProcess, signal: Deno.Signal): void {
+  try {
+    child.kill(signal);
+  } catch {
+    // It has ended already, for example by the same Ctrl-C.
+  }
+}
+
+/** Starts a program with those defaults that are not set, and without the withheld variables. */
+export function spawnWithDefaults(
+  program: readonly string[],
+  { defaults, withheld }: Supervision,
+): Deno.ChildProcess {
+  const env = Object.fromEntries(Object.entries(defaults).filter(([name]) => !isSet(name)));
+  return withoutVariables(withheld, () => spawn(program, env));
+}
+
+function isSet(name: string): boolean {
+  if (Deno.permissions.querySync({ name: "env", variable: name }).state === "granted") {
+    return Deno.env.has(name);
+  }
+  const message = `Cannot tell whether ${name} is set: Run Deno with --allow-env`;
+  throw new CommandFailure(message, { code: "program_failed" });
+}
+
+/** Unsets variables for a moment. A copy of all others would need the permission to read them. */
+function withoutVariables<T>(names: readonly string[], work: () => T): T {
+  const saved = names.map((name) => [name, Deno.env.get(name)] as const);
+  for (const name of names) Deno.env.delete(name);
+  try {
+    return work();
+  } finally {
+    for (const [name, value] of saved) if (value !== undefined) Deno.env.set(name, value);
+  }
+}
+
+/**
+ * Ignores again, for a moment, the signals that were ignored at the start, so that a program inherits
+ * that. Deno cannot ignore a signal once it has listened for it. A shell in between could, but it would
+ * drop variables such as `a.b`, and hide that the program is missing.
+ */
+function ignoreAsAtStart(): Disposable | null {
+  const ignored = ignoredAtStart() ?? [];
+  const libc = ignored.length === 0 ? null : openLibc();
+  if (libc === null) return null;
+  const { signal, sigaction } = libc.symbols;
+  const undo = new DisposableStack();
+  undo.defer(() => libc.close());
+  for (const name of ignored) {
+    const number = SIGNAL_NUMBERS[name];
+    const action = new Uint8Array(ACTION_BYTES);
+    sigaction(number, null, action);
+    signal(number, SIG_IGN);
+    undo.defer(() => sigaction(number, action, null));
+  }
+  return undo;
+}
+
+/** Returns null if Deno cannot load libraries, as when it is linked statically. */
+function openLibc() {
+  try {
+    return Deno.dlopen("libc.so.6", {
+      signal: { parameters: ["i32", "usize"], result: "usize" },
+      sigaction: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
+    });
+  } catch {
+    return null;
+  }
+}

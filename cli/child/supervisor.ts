@@ -1,0 +1,114 @@
+// Passes the signals of this process on to the program that it wraps.
+
+import type { CliContext } from "../context.ts";
+import { ignoredAtStart } from "../own_process.ts";
+import type { Supervision } from "../supervise.ts";
+import { send, spawn, spawnWithDefaults } from "./spawn.ts";
+import { Witness } from "./witness.ts";
+
+type RunOptions = Parameters<CliContext["runProgram"]>[1];
+
+const IS_WINDOWS = Deno.build.os === "windows";
+
+/** The signals that stop, reload or resize a server. Those of job control must act on this process. */
+const SIGNALS: readonly Deno.Signal[] = IS_WINDOWS
+  ? ["SIGINT", "SIGBREAK"]
+  : ["SIGHUP", "SIGINT", "SIGQUIT", "SIGTERM", "SIGUSR1", "SIGUSR2", "SIGALRM", "SIGWINCH"];
+
+const EXIT_INTERRUPTED = 130;
+/** Deno raises a signal again in another thread, which gets this time. */
+const DEATH_MS_MAX = 5_000;
+
+/** Runs the programs of this process, and ends the process as a wrapped program has ended. */
+export class Supervisor {
+  /** They outlast the program, so that no signal prevents the release of a lock or a key. */
+  readonly #listeners: [Deno.Signal, () => void][] = [];
+  #onSignal: (signal: Deno.Signal) => void = () => {};
+  #wasInterrupted = false;
+
+  /** Implements {@linkcode CliContext.superviseProgram}. */
+  async supervise(program: readonly string[], options: Supervision): Promise<number> {
+    this.#listen();
+    const child = spawnWithDefaults(program, options);
+    await using witness = new Witness(SIGNALS);
+    const pass = relayTo(child, witness);
+    this.#onSignal = (signal) => pass(signal, options.beforeSignal?.(signal));
+    return await this.#waitFor(child);
+  }
+
+  /** Implements {@linkcode CliContext.runProgram}. */
+  async run(program: readonly string[], { env, signal: stop, lost }: RunOptions): Promise<number> {
+    if (lost === undefined) {
+      const child = spawn(program, env);
+      using _ = onAbort(stop, () => send(child, "SIGTERM"));
+      return (await child.status).code;
+    }
+    this.#listen();
+    const child = spawn(program, env);
+    await using witness = new Witness(SIGNALS);
+    const pass = relayTo(child, witness);
+    this.#onSignal = (signal) => stopsHolder(signal) || pass(signal);
+    const terminate = () => lost.aborted || IS_WINDOWS ? send(child, "SIGTERM") : pass("SIGTERM");
+    using _ = onAbort(stop, terminate);
+    return await this.#waitFor(child);
+  }
+
+  /** Ends this process. After Ctrl-C, a shell ends its script only if the command dies of SIGINT. */
+  async exit(code: number): Promise<never> {
+    // Process 1 cannot die of its own signal, and Deno would abort.
+    if (this.#wasInterrupted && code === EXIT_INTERRUPTED && Deno.pid !== 1) {
+      for (const [signal, listener] of this.#listeners) Deno.removeSignalListener(signal, listener);
+      Deno.kill(Deno.pid, "SIGINT");
+      await new Promise((resolve) => setTimeout(resolve, DEATH_MS_MAX));
+    }
+    Deno.exit(code);
+  }
+
+  #listen(): void {
+    for (const signal of SIGNALS) {
+      // Windows gives Ctrl-C to every program of the console, and any signal that we send would kill.
+      const listener = () => IS_WINDOWS || this.#onSignal(signal);
+      Deno.addSignalListener(signal, listener);
+      this.#listeners.push([signal, listener]);
+    }
+  }
+
+  async #waitFor(child: Deno.ChildProcess): Promise<number> {
+    const { code, signal } = await child.status;
+    this.#onSignal = () => {};
+    this.#wasInterrupted = signal === "SIGINT";
+    return code;
+  }
+}
+
+/** Returns a function that sends signals in their order, except those that the program has got. */
+function relayTo(child: Deno.ChildProcess, witness: Witness) {
+  let previous = Promise.resolve();
+  return (signal: Deno.Signal, prepared?: Promise<void>): void => {
+    previous = Promise.all([witness.sees(signal), prepared, previous]).then(([isForAll]) => {
+      if (!isForAll || mayLeadGroup(child)) send(child, signal);
+    });
+  };
+}
+
+/** Whether a program may have left our process group for its own, as `timeout` does. */
+function mayLeadGroup({ pid }: Deno.ChildProcess): boolean {
+  try {
+    Deno.kill(-pid, 0);
+    return true;
+  } catch (error) {
+    return !(error instanceof Deno.errors.NotFound);
+  }
+}
+
+/** Whether the holder of a lock takes a signal as a request to stop, which becomes SIGTERM. */
+function stopsHolder(signal: Deno.Signal): boolean {
+  if (signal === "SIGHUP") return !ignoredAtStart()?.includes(signal);
+  return signal === "SIGINT" || signal === "SIGTERM";
+}
+
+function onAbort(signal: AbortSignal, react: () => void): Disposable {
+  signal.addEventListener("abort", react);
+  if (signal.aborted) react();
+  return { [Symbol.dispose]: () => signal.removeEventListener("abort", react) };
+}

@@ -1,0 +1,71 @@
+// Tells a signal for this process alone from one that its program has received, too.
+//
+// Deno does not name the sender of a signal. But a terminal, `kill` for a group and systemd signal every
+// process of the job. So an idle shell runs beside the program, and reports the signals that it gets.
+
+import { pause } from "../pause.ts";
+
+/** Prints the index of each signal, and a dot for each line of input. It ends with its input. */
+const SCRIPT = `n=0
+for name; do trap "printf $n; trapped=1" "\${name#SIG}"; n=$((n + 1)); done
+while trapped=; do
+  if read -r line; then printf .; elif [ -z "$trapped" ]; then exit; fi
+done`;
+
+/** The time for a sender that signals one process after another, as systemd does. */
+const SENDER_MS = 50;
+/** A parent such as `deno task` gets the group's signal too, and repeats it within this time. */
+const REPEAT_MS = 250;
+const RESPONSE_MS_MAX = 1_000;
+
+/** A shell in the process group of this process. If it cannot run, it has seen no signal. */
+export class Witness implements AsyncDisposable {
+  readonly #seenAtMs = new Map<Deno.Signal, number>();
+  /** The questions that wait for their dot, oldest first. */
+  readonly #questions: AbortController[] = [];
+  readonly #ended = new AbortController();
+  #input: WritableStreamDefaultWriter<Uint8Array> | undefined;
+
+  /** @param signals Ten at most, because the shell prints an index as one digit. */
+  constructor(signals: readonly Deno.Signal[]) {
+    this.#run(signals).catch(() => {}).finally(() => this.#ended.abort());
+  }
+
+  /** Whether the shell also gets a signal that this process has just received. */
+  async sees(signal: Deno.Signal): Promise<boolean> {
+    const sinceMs = performance.now() - REPEAT_MS;
+    await pause(SENDER_MS, this.#ended.signal);
+    if (this.#ended.signal.aborted) return false;
+    // The shell runs its traps before it responds, however busy the machine is.
+    const question = new AbortController();
+    this.#questions.push(question);
+    this.#input?.write(new TextEncoder().encode("\n")).catch(() => {});
+    await pause(RESPONSE_MS_MAX, AbortSignal.any([question.signal, this.#ended.signal]));
+    return (this.#seenAtMs.get(signal) ?? -Infinity) >= sinceMs;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#input?.close().catch(() => {});
+    await pause(RESPONSE_MS_MAX, this.#ended.signal);
+  }
+
+  async #run(signals: readonly Deno.Signal[]): Promise<void> {
+    if (Deno.permissions.querySync({ name: "run" }).state !== "granted") return;
+    // Its command line must not name raftkv: `pkill -f raftkv` would pass for a signal to all.
+    const shell = new Deno.Command("/bin/sh", {
+      args: ["-c", SCRIPT, "signal-witness", ...signals],
+      clearEnv: true,
+      stdin: "piped",
+      stdout: "piped",
+      stderr: "null",
+    }).spawn();
+    this.#input = shell.stdin.getWriter();
+    for await (const text of shell.stdout.pipeThrough(new TextDecoderStream())) {
+      for (const mark of text) {
+        if (mark === ".") this.#questions.shift()?.abort();
+        else this.#seenAtMs.set(signals[Number(mark)]!, performance.now());
+      }
+    }
+    await shell.status;
+  }
+}
