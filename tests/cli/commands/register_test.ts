@@ -77,3 +77,31 @@ Deno.test("neither an outage nor a later refusal keeps a registered program from
   command.surroundings.stop("terminate");
   assertEquals([await command.code, await kv.get("s/a")], [42, null]);
 });
+
+Deno.test("register --check starts its program unlisted, and lists it once it responds", () =>
+  withNode(async ({ command, kv }) => {
+    const ready = Promise.withResolvers<void>();
+    await using server = Deno.serve(
+      { hostname: "127.0.0.1", port: 0, onListen() {} },
+      () => ready.promise.then(() => new Response()),
+    );
+    const runProgram = async () => {
+      const early = await kv.get("s/a");
+      ready.resolve();
+      await until("the key", () => kv.get("s/a"));
+      return early === null ? 42 : 1;
+    };
+    const line = `register s/a url --check http://127.0.0.1:${server.addr.port} -- server`;
+    assertEquals([(await command(line, { runProgram })).code, await kv.get("s/a")], [42, null]);
+  }));
+
+Deno.test("register --check starts nothing with a wrong URL or token", () =>
+  withToken({ read: ["other/"], write: [] }, async ({ command, env }) => {
+    const given = { runProgram: () => Promise.resolve(42) };
+    const codeOf = async (url: string) =>
+      (await command(`register s/a url --timeout 60s --check ${url} -- server`, given)).code;
+    for (const url of ["8080", "localhost:8080", "tcp://localhost", "file:///a"]) {
+      assertEquals(await codeOf(url), 2, url);
+    }
+    assertEquals(await codeOf(`${env.RAFTKV_ENDPOINTS}/livez`), 1);
+  }));

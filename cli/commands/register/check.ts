@@ -1,0 +1,87 @@
+// The health check of `raftkv register`.
+
+import { get } from "node:http";
+import { reasonOf, UsageError } from "../../failures.ts";
+import { pause } from "../../pause.ts";
+import type { Listing } from "./listing.ts";
+
+const PAUSE_MS = 1_000;
+const TIMEOUT_MS = 2_000;
+const FAILURES_TO_UNLIST = 3;
+
+/** A URL to check, and the receivers of the verdicts. */
+interface Check {
+  readonly url: URL;
+  readonly listing: Pick<Listing, "setServing">;
+  /** Writes a note, unless it is the same as the last one. */
+  readonly tell: (note: string) => void;
+  readonly wait?: typeof pause;
+}
+
+/**
+ * Returns the URL of `--check`; null without that flag.
+ *
+ * @throws {UsageError} if it cannot be checked
+ */
+export function parseCheck(text: string | undefined): URL | null {
+  if (text === undefined) return null;
+  const url = URL.parse(text);
+  if (url?.protocol === "http:" || url?.protocol === "https:") return url;
+  if (url?.protocol === "tcp:" && url.port !== "") return url;
+  throw new UsageError(
+    "Cannot use the URL of --check: Write http://…, https://… or tcp://HOST:PORT",
+  );
+}
+
+/** Tells a listing whether its program serves, until the signal is aborted. */
+export async function checkUntil(
+  end: AbortSignal,
+  { url, listing, tell, wait = pause }: Check,
+): Promise<void> {
+  for (let failures = 0; !end.aborted; await wait(PAUSE_MS, end)) {
+    try {
+      await probe(url, AbortSignal.any([end, AbortSignal.timeout(TIMEOUT_MS)]));
+      if (failures >= FAILURES_TO_UNLIST) tell("the check passes");
+      failures = 0;
+      listing.setServing(true);
+    } catch (error) {
+      if (end.aborted || ++failures < FAILURES_TO_UNLIST) continue;
+      tell(`the key is not registered while the check fails: ${causeOf(error)}`);
+      listing.setServing(false);
+    }
+  }
+}
+
+/** Leaves out the URL and the local port, which `fetch` names: a lasting failure has one text. */
+function causeOf(error: unknown): string {
+  const cause = error instanceof Error ? error.cause ?? error : error;
+  return reasonOf(cause).split("): ").at(-1)!;
+}
+
+/** Opens a new connection each time: a server that has stopped listening may still serve its old ones. */
+async function probe(url: URL, signal: AbortSignal): Promise<void> {
+  if (url.protocol === "tcp:") {
+    const hostname = url.hostname.replace(/^\[(.*)\]$/, "$1");
+    return (await Deno.connect({ hostname, port: Number(url.port), signal })).close();
+  }
+  const status = await (url.protocol === "http:" ? httpStatus : httpsStatus)(url, signal);
+  if (status < 200 || status > 299) throw new Error(`The status is ${status}`);
+}
+
+/** `fetch` follows HTTP_PROXY. With `directWay` it sends a whole URL, which Python takes for a path. */
+function httpStatus(url: URL, signal: AbortSignal): Promise<number> {
+  return new Promise((resolve, reject) => {
+    get(url, { agent: false, signal }, (response) => {
+      resolve(response.statusCode ?? 0);
+      response.destroy();
+    }).on("error", reject);
+  });
+}
+
+/** `node:https` never frees the socket of a refused connection. */
+async function httpsStatus(url: URL, signal: AbortSignal): Promise<number> {
+  using client = Deno.createHttpClient({});
+  const response = await fetch(url, { client, redirect: "manual", signal });
+  await response.body?.cancel();
+  return response.status;
+}

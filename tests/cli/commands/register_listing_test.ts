@@ -1,0 +1,120 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { setImmediate } from "node:timers/promises";
+import { assertEquals } from "@std/assert";
+import { checkUntil } from "../../../cli/commands/register/check.ts";
+import { Listing } from "../../../cli/commands/register/listing.ts";
+import { anyAborted } from "../../../cli/stop_signal.ts";
+import { Ports } from "../../support/harness/ports.ts";
+
+/** A listing whose store and time belong to the test. */
+class Stage {
+  readonly #pauses: { readonly endMs: number; readonly end: () => void }[] = [];
+  #nowMs = 0;
+  isListed = false;
+  /** Each deletion waits for it. */
+  outage = Promise.resolve();
+
+  readonly listing = new Listing(() => {
+    this.isListed = true;
+    return Promise.resolve({ close: () => this.outage.then(() => void (this.isListed = false)) });
+  }, (durationMs, signal) =>
+    new Promise((end) => {
+      this.#pauses.push({ endMs: this.#nowMs + durationMs, end });
+      anyAborted(signal).then(end);
+    }));
+
+  async isListedAfter(durationMs: number): Promise<boolean> {
+    this.#nowMs += durationMs;
+    for (const { endMs, end } of this.#pauses) if (endMs <= this.#nowMs) end();
+    await setImmediate();
+    return this.isListed;
+  }
+}
+
+async function listed(): Promise<Stage> {
+  const stage = new Stage();
+  stage.listing.setServing(true);
+  await stage.listing.first;
+  return stage;
+}
+
+Deno.test("a program is listed again ten seconds after its last SIGQUIT", async () => {
+  const stage = await listed();
+  for (const _ of [1, 2]) {
+    await stage.listing.onSignal("SIGQUIT");
+    assertEquals([stage.isListed, await stage.isListedAfter(9_999)], [false, false]);
+  }
+  assertEquals(await stage.isListedAfter(1), true);
+});
+
+Deno.test("the end of those ten seconds lists no program whose check fails", async () => {
+  const stage = await listed();
+  await stage.listing.onSignal("SIGQUIT");
+  stage.listing.setServing(false);
+  assertEquals(await stage.isListedAfter(10_000), false);
+});
+
+Deno.test("nothing lists a program again after SIGTERM", async () => {
+  const stage = await listed();
+  for (const signal of ["SIGQUIT", "SIGTERM"]) await stage.listing.onSignal(signal);
+  stage.listing.setServing(true);
+  assertEquals(await stage.isListedAfter(60_000), false);
+});
+
+Deno.test("an outage delays a signal by a second", async () => {
+  const stage = await listed();
+  stage.outage = new Promise(() => {});
+  let isPassed = false;
+  stage.listing.onSignal("SIGTERM").then(() => isPassed = true);
+  assertEquals([await stage.isListedAfter(999), isPassed], [true, false]);
+  assertEquals([await stage.isListedAfter(1), isPassed], [true, true]);
+});
+
+/** Returns whether a program counts as serving after each check. */
+async function verdictsOf(url: string, goesOn: (checks: number) => boolean): Promise<boolean[]> {
+  const end = new AbortController();
+  const verdicts: boolean[] = [];
+  let isServing = false;
+  await checkUntil(end.signal, {
+    url: new URL(url),
+    listing: { setServing: (verdict) => isServing = verdict },
+    tell() {},
+    wait() {
+      if (!goesOn(verdicts.push(isServing))) end.abort();
+      return Promise.resolve();
+    },
+  });
+  return verdicts;
+}
+
+Deno.test("one status of 2xx lists a program, and three others in a row unlist it", async () => {
+  const statuses = [503, 200, 500, 500, 204, 404, 302, 500, 200];
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    () => new Response(null, { status: statuses.shift()!, headers: { location: "/" } }),
+  );
+  assertEquals(
+    await verdictsOf(`http://127.0.0.1:${server.addr.port}/`, () => statuses.length > 0),
+    [false, true, true, true, true, true, true, false, true],
+  );
+});
+
+Deno.test("a check of tcp:// passes while the port accepts connections", async () => {
+  using ports = new Ports();
+  const listener = Deno.listen({ hostname: "127.0.0.1", port: ports.numbers[0]! });
+  const verdicts = await verdictsOf(`tcp://127.0.0.1:${listener.addr.port}`, (checks) => {
+    if (checks === 1) listener.close();
+    return checks < 4;
+  });
+  assertEquals(verdicts, [true, true, true, false]);
+});
+
+Deno.test("a check asks for a path, and not for a whole URL as from a proxy", async () => {
+  await using server = createServer(({ url }, response) =>
+    response.writeHead(url === "/health?a" ? 200 : 404).end()
+  );
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { port } = server.address() as { port: number };
+  assertEquals(await verdictsOf(`http://127.0.0.1:${port}/health?a`, () => false), [true]);
+});
