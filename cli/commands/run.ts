@@ -9,6 +9,7 @@ import { counted } from "../parse/units.ts";
 import { sizeOfText } from "../sources/stored_form.ts";
 import { supervise } from "../supervise.ts";
 import { namesOf } from "../terminal/names.ts";
+import { printableJson } from "../terminal/printable.ts";
 
 /** The variables with which a program could sign in. A certificate may be bound to a token. */
 const CREDENTIALS: readonly string[] = [
@@ -23,6 +24,15 @@ const CREDENTIALS: readonly string[] = [
 /** Linux starts no program with a longer one. */
 const VARIABLE_BYTES_MAX = 131_071;
 
+const VARIABLE_NAME = /^[A-Za-z_]\w*$/;
+
+/** A key that may become a variable. */
+interface Setting {
+  readonly name: string;
+  readonly text: string | null;
+  readonly isNull: boolean;
+}
+
 /** Starts a program with settings from the store. */
 export const runCommand: Command = defineCommand({
   name: "run",
@@ -32,10 +42,11 @@ export const runCommand: Command = defineCommand({
   details: [
     "Reads PREFIX once, at one revision, and starts PROGRAM without a shell. Each key is a " +
     "variable, named by its rest after PREFIX. A variable that is already set wins. A key that " +
-    "cannot be a variable is skipped with a note.",
+    "sets no variable, such as one that is null, is named in a note. The command fails if all " +
+    "keys are skipped because PREFIX lacks its last slash.",
     "Whoever may write PREFIX controls PROGRAM, through variables such as LD_PRELOAD. The " +
     "variables with the token or the client certificate of raftkv are not passed on.",
-    "SIGHUP, SIGINT and SIGTERM go to PROGRAM, and the exit code is that of PROGRAM. If no node " +
+    "Signals go to PROGRAM, and the exit code is that of PROGRAM. If no node " +
     "responds within --timeout, the command fails, and starts nothing.",
   ],
   examples: [
@@ -59,28 +70,50 @@ async function readVariables(
 ): Promise<Record<string, string>> {
   await using client = connectFor(invocation);
   const entries = await Array.fromAsync(client.list({ prefix, pageSize: 1_000 }));
-  if (entries.length === 0) await invocation.output.note(`${namesOf([prefix])} has no keys`);
   const all = entries.map(({ key, raw }) => ({
     key,
     name: key.slice(prefix.length),
     text: textOf(raw),
+    isNull: raw.json === "null",
   }));
-  const byRefusal = Map.groupBy(all, refusalOf);
+  if (lacksSlash(prefix, all)) {
+    const [given, meant] = [prefix, `${prefix}/`].map((each) => namesOf([each]));
+    throw new UsageError(`Cannot use any key of ${given}: The slash is missing; write ${meant}`);
+  }
+  const warnings = all.length === 0 ? [`${namesOf([prefix])} has no keys`] : [];
+  const byRefusal = Map.groupBy(all, (setting) => refusalOf(setting, invocation));
   for (const [reason, skipped] of byRefusal) {
     if (reason === null) continue;
     const keys = namesOf(skipped.map(({ key }) => key));
-    await invocation.output.note(`skipped ${counted(skipped.length, "key")} ${reason}: ${keys}`);
+    warnings.push(`skipped ${counted(skipped.length, "key")} ${reason}: ${keys}`);
   }
+  await warn(invocation, warnings);
   return Object.fromEntries(byRefusal.get(null)?.map(({ name, text }) => [name, text!]) ?? []);
 }
 
+/** Whether no key has the name of a variable, and a slash at the end of the prefix would find keys. */
+function lacksSlash(prefix: string, settings: readonly Setting[]): boolean {
+  if (prefix.endsWith("/") || settings.some(({ name }) => VARIABLE_NAME.test(name))) return false;
+  return settings.some(({ name }) => name.startsWith("/"));
+}
+
+/** Writes notes, or under `--json` one object. Standard output belongs to the program. */
+async function warn({ output, context }: Invocation, warnings: readonly string[]): Promise<void> {
+  for (const warning of warnings) await output.note(warning);
+  if (output.isJson && warnings.length > 0) {
+    await context.stderr.write(`${printableJson({ warnings })}\n`);
+  }
+}
+
 /** Returns the reason why a key is no variable; null if it is one. */
-function refusalOf({ name, text }: { name: string; text: string | null }): string | null {
-  if (!/^[A-Za-z_]\w*$/.test(name)) return "whose name cannot be that of a variable";
+function refusalOf({ name, text, isNull }: Setting, { context }: Invocation): string | null {
+  if (!VARIABLE_NAME.test(name)) return "whose name cannot be that of a variable";
   // Windows ignores the case of names.
   if (CREDENTIALS.includes(name.toUpperCase()) || /^RAFTKV_.*TOKEN/i.test(name)) {
     return "named like a credential of raftkv";
   }
+  if (context.env(name) !== undefined) return "whose variable is already set";
+  if (isNull) return "whose value is null";
   if (text === null) return "whose value has a NUL, or is not UTF-8";
   const isTooLong = Deno.build.os === "linux" && sizeOfText(`${name}=${text}`) > VARIABLE_BYTES_MAX;
   return isTooLong ? "too long for a variable" : null;

@@ -54,3 +54,36 @@ needs(LINUX).test(
       assertMatch(stderr, /skipped 1 key too long for a variable: env\/B\n/);
     }),
 );
+
+Deno.test("run fails if a missing slash leaves it without variables", () =>
+  withNode(async ({ kv, command }) => {
+    const given = { runProgram: () => Promise.resolve(42) };
+    for (const key of ["app/env/A", "app/env-old/A"]) await kv.put(key, "a");
+    const { code, stderr } = await command("run app/env -- app", given);
+    assertEquals(code, 2);
+    assertMatch(stderr, /The slash is missing; write app\/env\/ /);
+    await kv.put("app/envB", "b");
+    for (const prefix of ["app/env", "app/en", "other"]) {
+      assertEquals((await command(`run ${prefix} -- app`, given)).code, 42, prefix);
+    }
+  }));
+
+Deno.test("run names the keys that are null or lose, without values, also under --json", () =>
+  withNode(async ({ kv, env }) => {
+    const values = { NONE: rawJson(" null "), SET: "secret", TEXT: "null" };
+    for (const [name, value] of Object.entries(values)) await kv.put(`env/${name}`, value);
+    let variables: unknown;
+    const warningsOf = async (prefix: string) => {
+      const { stderr } = await raftkv(["run", prefix, "--json", "--", "app"], {
+        env: { ...env, SET: "own" },
+        runProgram: (_, { env }) => Promise.resolve((variables = env) && 0),
+      });
+      return JSON.parse(stderr).warnings;
+    };
+    assertEquals(await warningsOf("env/"), [
+      "skipped 1 key whose value is null: env/NONE",
+      "skipped 1 key whose variable is already set: env/SET",
+    ]);
+    assertEquals(variables, { TEXT: "null" });
+    assertEquals(await warningsOf("other/"), ["other/ has no keys"]);
+  }));
