@@ -1,6 +1,6 @@
 // Carries out the plan of a sync. It returns only if the prefix was equal to the source at one revision,
 // apart from the keys that the sync leaves alone. Either the comparisons of a transaction prove that, or
-// a new plan after the last write.
+// the history of the prefix, or a new plan after the last write.
 
 import {
   type BulkOptions,
@@ -17,6 +17,7 @@ import {
 import { Batch, batchesOf, ROLLBACK_BATCH } from "@raftkv/client/bulk/internal";
 import { LIMITS } from "@raftkv/core";
 import { runInterruptible } from "../../bulk/interruptible.ts";
+import { nullIfFailed } from "../../bulk/undo_check.ts";
 import type { Invocation } from "../../command.ts";
 import { EXIT } from "../../exit_code.ts";
 import { clauseOf, CommandFailure } from "../../failures.ts";
@@ -66,11 +67,21 @@ export class SyncWriter {
     const guarded = await this.#commitIfPrefixIsUnchanged();
     if (guarded !== null) return this.#synced(guarded, this.#plan);
     // The prefix is too large to compare, or has changed, perhaps only in keys that are left alone.
-    const plan = await this.#planAgain(this.#plan.changes);
+    const since = await this.#diffSince(this.#plan);
+    const plan = since?.count === 0
+      ? { ...this.#plan, revision: since.revision }
+      : await this.#planAgain(this.#plan.changes);
     if (plan.changes.length === 0) return this.#synced(plan.revision, plan);
     const revision = await this.#commit(plan.changes, await this.#comparesOfKeys(plan));
     if (revision === null) throw this.#conflict(null);
-    return this.#synced(revision, await this.#planAgain([]));
+    // Each of its own changes is one difference, so an equal count leaves none for another writer.
+    const wasAlone = (await this.#diffSince(plan, revision))?.count === plan.changes.length;
+    return this.#synced(revision, wasAlone ? plan : await this.#planAgain([]));
+  }
+
+  /** Counts the keys that differ since a plan, without a list of the prefix; null if no node can. */
+  #diffSince({ source: { prefix }, revision: from }: SyncPlan, revision?: number) {
+    return this.#client.diff({ prefix, from, revision, limit: 1 }).catch(nullIfFailed);
   }
 
   async #writeInParts(phases: Forecast["phases"]): Promise<Synced> {
