@@ -9,6 +9,7 @@ import { checkJson } from "../parse/json_check.ts";
 import { decodeText } from "../parse/text_encoding.ts";
 import { printable } from "../terminal/printable.ts";
 import { bytesValue } from "./pair.ts";
+import { withPasteHints } from "./pasted_text.ts";
 import { OPERATION_BYTES, sizeOfText } from "./stored_form.ts";
 
 /** JSON is stored without its white space, so its file may be larger than a value. */
@@ -137,7 +138,8 @@ function unreadable(path: string, reason: string): CommandFailure {
   return new CommandFailure(message, { code: "file_not_readable" });
 }
 
-function realPathOrNull(path: string): string | null {
+/** Returns a path without its links; null if it leads nowhere. */
+export function realPathOrNull(path: string): string | null {
   try {
     return Deno.realPathSync(path);
   } catch {
@@ -193,7 +195,7 @@ export function readValue(path: string, { name, size }: { name: string; size: nu
   const bytes = Deno.readFileSync(path);
   if (isJson) {
     const text = decodeText(bytes);
-    checkJson(text);
+    withPasteHints(text, checkJson);
     return new RawValue(text);
   }
   const value = bytesValue(bytes);

@@ -88,6 +88,7 @@ function formatOf(text: string): Exclude<Format, "yaml"> {
     throw new BadLine(1, "This looks like YAML: add --format yaml");
   }
   if (isLikeCsv(text)) return "csv";
-  const advice = "specify --format, or export from etcdctl with -w json";
-  throw new BadLine(1, `The format is not known: ${advice}`);
+  const cause = "it begins with neither NAME=VALUE nor two columns";
+  const advice = "add the values, specify --format, or export from etcdctl with -w json";
+  throw new BadLine(1, `The format is not known, since ${cause}: ${advice}`);
 }

@@ -9,6 +9,7 @@ import { ignoredNamesWarning } from "./ignored_names.ts";
 import { fieldsOf, pairOf, type Writer, writerOf } from "./json_pairs.ts";
 import { BadLine } from "../failures.ts";
 import { BadPair, type Format, isYamlName, type Pair, type Pairs, textValue } from "./pair.ts";
+import { withPasteHints } from "./pasted_text.ts";
 import { decodeProperties } from "./properties.ts";
 
 /** A pair, and its position in the input. */
@@ -94,13 +95,14 @@ async function readWhole(
     const { readYaml } = await import("./yaml.ts");
     const { MemoryBudget } = await import("./yaml_memory.ts");
     const budget = new MemoryBudget();
-    const pairs = readYaml(decodeText(bytes), budget);
+    const pairs = withPasteHints(decodeText(bytes), (text) => readYaml(text, budget));
     budget.take(pairs.length * bytesPerPair);
     return { format, pairs };
   }
-  if (format !== "properties") return readText(decodeText(bytes), format);
+  const read = (text: string) => readText(text, format);
+  if (format !== "properties") return withPasteHints(decodeText(bytes), read);
   const { text, ...decoding } = decodeProperties(bytes);
-  return { ...readText(text, format), ...decoding };
+  return { ...withPasteHints(text, read), ...decoding };
 }
 
 /** Reads a file whose name says YAML. Scripts may rely on another format that is detected in it. */

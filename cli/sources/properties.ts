@@ -38,7 +38,11 @@ export function readProperties(text: string): Pairs {
   });
   const quoted = properties.find(({ value }) => /^(?:"[^"]*"|'[^']*')$/.test(value));
   const escaped = properties.find(({ escapedValue }) => hasSurprisingEscape(escapedValue));
+  const spaced = properties.find(({ key, escapedValue }) =>
+    key.endsWith("\u00a0") || escapedValue.startsWith("\u00a0")
+  );
   const warnings = [
+    spaced && `the no-break space in line ${spaced.startingLineNumber} is stored, as in Java`,
     quoted && `the quotes in line ${quoted.startingLineNumber} belong to the value, as in ` +
       "Java; --format env removes them",
     escaped && `a backslash in line ${escaped.startingLineNumber} begins an escape, as in Java; ` +

@@ -368,3 +368,17 @@ Deno.test("properties in quotes get a note, since a .env file would lose them", 
   const args = ["-", "--format", "properties"];
   assertStringIncludes((await dryRun(args, { stdin: 'a=1\nb="2"' })).stderr, "quotes in line 2");
 });
+
+Deno.test("a refusal names a Markdown fence, a no-break space and a missing column", async () => {
+  const texts = { json: '{"a": 1}', csv: "key,value\na,1", yaml: "a: 1", properties: "a=1" };
+  for (const [format, text] of Object.entries(texts)) {
+    const fenced = ["```" + format, text, "```", ""].join("\r\n");
+    for (const given of [undefined, format as Format]) await refuses(fenced, 1, "Markdown", given);
+  }
+  await refuses("a:\n  b:\u00a01\n  c: 2\n", 2, "no-break space", "yaml");
+  await refuses('{\n\u00a0"a": 1\n}', 2, "no-break space");
+  await refuses("A=1\nB\u00a0=2\n", 2, "no-break space");
+  await refuses("key\nhost\nport\n", 1, "two columns");
+  const { warning = "" } = await openInput(streamOf("a =\u00a01"), { format: "properties" });
+  assertStringIncludes(warning, "no-break space in line 1");
+});
