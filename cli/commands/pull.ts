@@ -15,6 +15,8 @@ export const pullCommand: Command = defineCommand({
       value: "TIME",
       summary: "with --watch, wait until changes have paused for this long (default 500ms)",
     },
+    { name: "dry-run", summary: "show the plan; change no file, and run no command" },
+    { name: "raw", summary: "write texts as they are, also into .json files" },
     { name: "delete", summary: "also delete the files that have no key" },
     { name: "max-delete", value: "N", summary: "refuse a plan that deletes more than N files" },
     {
@@ -34,8 +36,8 @@ export const pullCommand: Command = defineCommand({
     "other files are still written. Without --watch, the exit code is then 1, as it is if COMMAND " +
     "fails.",
     "--delete removes only regular files that are neither hidden nor excluded, and none if PREFIX " +
-    "has no keys. PREFIX must end in /, : or a full stop. docs/guides/any-language.md shows the " +
-    "whole way.",
+    "has no keys. It spares the token and the certificates in use. PREFIX must end in /, : or a " +
+    "full stop, and FOLDER must not be /. docs/guides/any-language.md shows the whole way.",
   ],
   examples: [
     { line: "raftkv pull shop/ settings/", meaning: "Write the files once" },
@@ -48,6 +50,6 @@ export const pullCommand: Command = defineCommand({
     "--prefix": "write raftkv pull PREFIX FOLDER",
     "--prune": "write --delete",
   },
-  job: "change",
+  job: ({ flags }) => flags.has("dry-run") ? "check" : "change",
   run: async (invocation) => (await import("./pull/run_pull.ts")).pull(invocation),
 });

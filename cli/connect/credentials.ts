@@ -66,6 +66,12 @@ function usable<T>(read: () => T): T {
   }
 }
 
+/** Returns the paths of the files with the token and the certificates of a command. */
+export function credentialPathsOf(invocation: Invocation): string[] {
+  const names = ["token-file", ...TLS_FLAGS] as const;
+  return names.flatMap((name) => fileOf(invocation, name)?.path ?? []);
+}
+
 /** Whether a command has certificates, so that an endpoint without a scheme means `https`. */
 export function hasCertificates(invocation: Invocation): boolean {
   return (fileOf(invocation, "cacert") ?? fileOf(invocation, "client-cert")) !== null;

@@ -2,6 +2,7 @@
 
 import type { FlagValues } from "../command.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
+import { namesOf } from "../terminal/names.ts";
 import { counted } from "./units.ts";
 
 /** Whether a prefix ends in a separator, so that `shop` does not also cover `shop-old/`. */
@@ -32,11 +33,13 @@ export function asksToDelete(flags: FlagValues<"delete", "max-delete">, prefix: 
  * @throws {CommandFailure} if there are more
  */
 export function checkDeletions(
-  count: number,
+  names: readonly string[],
   { deletionsMax, unit }: { readonly deletionsMax: number; readonly unit: "key" | "file" },
 ): void {
-  if (count <= deletionsMax) return;
-  const message = `Nothing was changed: The plan deletes ${counted(count, unit)}, and ` +
-    `--max-delete allows ${deletionsMax}`;
+  if (names.length <= deletionsMax) return;
+  // A sync has shown its keys already.
+  const named = unit === "file" ? `: ${namesOf(names)}` : "";
+  const message = `Nothing was changed: The plan deletes ${counted(names.length, unit)}, and ` +
+    `--max-delete allows ${deletionsMax}${named}`;
   throw new CommandFailure(message, { code: "too_many_deletions" });
 }

@@ -8,6 +8,8 @@ import { storedFormOf } from "../../sources/stored_form.ts";
 export interface Wanted {
   readonly name: string;
   readonly raw: RawValue;
+  /** Whether a text goes into a `.json` file as it is, without quotes. */
+  readonly isRaw?: boolean;
 }
 
 /** Returns the bytes of the file. */
@@ -40,6 +42,6 @@ export function isQuotedJson(wanted: Wanted): boolean {
   return isJson(wanted) && /^"(?: |\\[nrt])*[[{]/.test(wanted.raw.json);
 }
 
-function isJson({ name, raw }: Wanted): boolean {
-  return isJsonName(name) && raw.encoding === undefined;
+function isJson({ name, raw, isRaw }: Wanted): boolean {
+  return isJsonName(name) && raw.encoding === undefined && !(isRaw && raw.json.startsWith('"'));
 }

@@ -53,7 +53,12 @@ export class OwnFiles {
   /** Records durably that the command must run. */
   async markReload(): Promise<void> {
     if (this.isReloadPending) return;
-    (await Deno.open(this.#mark, { createNew: true, write: true })).close();
+    try {
+      (await Deno.open(this.#mark, { createNew: true, write: true })).close();
+    } catch (error) {
+      // Another pull may have been faster.
+      if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
+    }
     await syncDirectory(this.#folder);
   }
 

@@ -10,6 +10,8 @@ export interface Target {
   readonly folder: string;
   readonly isExcluded: IsExcluded;
   readonly mayDelete: boolean;
+  /** Whether a file or folder must not be deleted. The name of a folder ends in a slash. */
+  readonly isSpared: (name: string, found: Deno.FileInfo) => boolean;
   /** Whether its file system takes names that differ only in case for one. */
   readonly ignoresCase: () => boolean;
 }
@@ -30,8 +32,8 @@ export interface PullPlan {
   /** The files, and then the folders, that must go first, because a write needs their names. */
   readonly obstacles: readonly string[];
   readonly skipped: readonly { readonly name: string; readonly reason: string }[];
-  /** The number of keys that have a file afterwards. */
-  readonly fileCount: number;
+  /** The keys that have a file afterwards. */
+  readonly files: readonly string[];
   /** The existing folders in which files of these keys are staged. */
   readonly folders: ReadonlySet<string>;
 }
@@ -60,7 +62,7 @@ export function planPull(keys: readonly Wanted[], target: Target): PullPlan {
   const writes: Write[] = [];
   const obstacles = new Set<string>();
   const folders = new Set([""]);
-  let fileCount = 0;
+  const files: string[] = [];
   for (const wanted of usable) {
     const { name } = wanted;
     const place = disk.placeOf(name, deletions);
@@ -71,7 +73,7 @@ export function planPull(keys: readonly Wanted[], target: Target): PullPlan {
       continue;
     }
     const { old, nearestFolder } = place;
-    fileCount++;
+    files.push(name);
     folders.add(nearestFolder);
     for (const obstacle of place.obstacles) obstacles.add(obstacle);
     const path = join(target.folder, name);
@@ -80,10 +82,10 @@ export function planPull(keys: readonly Wanted[], target: Target): PullPlan {
   }
   return {
     writes,
-    deletions: fileCount === 0 ? [] : [...deletions],
+    deletions: files.length === 0 ? [] : [...deletions],
     obstacles: [...obstacles],
     skipped,
-    fileCount,
+    files,
     folders,
   };
 }
@@ -123,7 +125,7 @@ type Place =
 
 /** Everything in the target. */
 interface Listing {
-  /** The regular files that are neither hidden nor excluded. */
+  /** The regular files that are not hidden, excluded or spared. */
   readonly files: string[];
   /** The folders that were read, each after those in it. */
   readonly folders: string[];
@@ -180,11 +182,17 @@ class Disk {
   }
 
   #list(folder: string, listing: Listing): Listing {
+    // A dry run does not create the target.
+    if (this.#find(folder) === null) return listing;
     const entries = [...Deno.readDirSync(join(this.#target.folder, folder))];
     for (const entry of entries.sort((a, b) => a.name < b.name ? -1 : 1)) {
       const name = folder === "" ? entry.name : `${folder}/${entry.name}`;
-      const isLeftOut = isHidden(entry.name) ||
-        this.#target.isExcluded(entry.isDirectory ? `${name}/` : name);
+      const listed = entry.isDirectory ? `${name}/` : name;
+      const found = isHidden(entry.name) || this.#target.isExcluded(listed)
+        ? null
+        : this.#find(name);
+      // A name that is not UTF-8 is listed, but cannot be found.
+      const isLeftOut = found === null || this.#target.isSpared(listed, found);
       if (!isLeftOut && entry.isFile) listing.files.push(name);
       else if (!isLeftOut && entry.isDirectory) this.#list(name, listing);
       else listing.others.push(name);

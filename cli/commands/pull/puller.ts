@@ -1,19 +1,27 @@
 // Brings one revision to a folder, reports it, and runs the command.
 
+import { existsSync } from "node:fs";
 import type { Invocation } from "../../command.ts";
 import { CommandFailure, reasonOf } from "../../failures.ts";
 import { checkDeletions } from "../../parse/deletion_flags.ts";
+import type { pause } from "../../pause.ts";
 import { namesOf } from "../../terminal/names.ts";
 import { printable, printableKey } from "../../terminal/printable.ts";
 import { isQuotedJson, type Wanted } from "./file_content.ts";
+import { areSame, type FileVersions, versionsOf } from "./file_versions.ts";
 import { OwnFiles } from "./own_files.ts";
 import { planPull, type PullPlan, type Target } from "./plan.ts";
 import { writePlan } from "./write.ts";
+
+/** A command that runs for this long gets a note. */
+const SLOW_COMMAND_MS = 30_000;
 
 /** The choices of a command line. */
 export interface PullGoal extends Omit<Target, "ignoresCase"> {
   readonly prefix: string;
   readonly deletionsMax: number;
+  readonly isDry: boolean;
+  readonly isRaw: boolean;
   /** The command with its arguments; empty if there is none. */
   readonly command: readonly string[];
 }
@@ -26,18 +34,31 @@ export interface Snapshot {
 
 /** The pulls of one command line. */
 export class Puller {
+  /** Whether the next pull deletes the files that have no key. */
+  mayDelete: boolean;
   readonly #invocation: Invocation;
   readonly #goal: PullGoal;
   readonly #signal: AbortSignal;
+  readonly #pause: typeof pause;
   readonly #own: OwnFiles;
   /** The notes of the last pull, which the next one does not repeat. */
   #notes = new Set<string>();
   #isFirst = true;
+  /** The files as the command has last seen them, or as they were at the start. */
+  #loaded: FileVersions | undefined;
+  /** Whether the command has yet to succeed. Unlike the mark in the folder, no other pull clears this. */
+  #isReloadDue = false;
 
-  constructor(invocation: Invocation, { goal, signal }: { goal: PullGoal; signal: AbortSignal }) {
+  constructor(
+    invocation: Invocation,
+    options: { goal: PullGoal; signal: AbortSignal; pause: typeof pause },
+  ) {
+    const { goal, signal } = options;
+    this.mayDelete = goal.mayDelete;
     this.#invocation = invocation;
     this.#goal = goal;
     this.#signal = signal;
+    this.#pause = options.pause;
     this.#own = new OwnFiles(goal);
   }
 
@@ -46,19 +67,26 @@ export class Puller {
    *
    * @throws {CommandFailure} if the files cannot or may not change, or the command fails
    */
-  async pull({ revision, keys }: Snapshot): Promise<number> {
-    const { folder, command, deletionsMax } = this.#goal;
+  async pull({ revision, keys: all }: Snapshot): Promise<number> {
+    const { prefix, folder, command, deletionsMax, isDry, isRaw } = this.#goal;
+    // Consul stores a folder as an empty key.
+    const keys = all.filter(({ name, raw }) => !(prefix + name).endsWith("/") || raw.json !== '""')
+      .map((key) => ({ ...key, isRaw }));
     const plan = this.#plan(keys);
+    const hasCommand = command.length > 0;
+    const loaded = this.#loaded ??= versionsOf(folder, hasCommand ? plan.files : []);
     await this.#warn(plan, keys);
-    if (plan.fileCount === 0 && this.#goal.mayDelete) {
-      const message = `Cannot use --delete: ${namesOf([this.#goal.prefix])} has no keys to write`;
+    if (plan.files.length === 0 && this.mayDelete) {
+      const message = `Cannot use --delete: ${namesOf([prefix])} has no keys to write`;
       throw new CommandFailure(`${message}; nothing was changed`, { code: "empty_source" });
     }
-    checkDeletions(plan.deletions.length, { deletionsMax, unit: "file" });
+    if (isDry) await this.#report(plan, revision);
+    checkDeletions(plan.deletions, { deletionsMax, unit: "file" });
+    if (isDry) return plan.skipped.length;
     const hasChanges = plan.writes.length + plan.deletions.length > 0;
     if (hasChanges) {
-      const hasCommand = command.length > 0;
       await writePlan(plan, { folder, own: this.#own, hasCommand, signal: this.#signal });
+      this.#isReloadDue = true;
       // No later failure may claim that nothing was applied.
       await this.#invocation.output.track(Promise.resolve());
     }
@@ -67,17 +95,18 @@ export class Puller {
     try {
       if (isNews) await this.#report(plan, revision);
     } finally {
-      await this.#reload();
+      if (hasCommand) await this.#reload(plan, loaded);
     }
     return plan.skipped.length;
   }
 
   #plan(keys: readonly Wanted[]): PullPlan {
-    const { folder } = this.#goal;
+    const { folder, isDry } = this.#goal;
+    const ignoresCase = () => existsSync(folder) && this.#own.ignoresCase();
     try {
-      Deno.mkdirSync(folder, { recursive: true });
-      const plan = planPull(keys, { ...this.#goal, ignoresCase: () => this.#own.ignoresCase() });
-      for (const name of this.#isFirst ? plan.folders : []) this.#own.sweep(name);
+      if (!isDry) Deno.mkdirSync(folder, { recursive: true });
+      const plan = planPull(keys, { ...this.#goal, mayDelete: this.mayDelete, ignoresCase });
+      for (const name of this.#isFirst && !isDry ? plan.folders : []) this.#own.sweep(name);
       return plan;
     } catch (error) {
       const message = printable(`Cannot use the folder "${folder}": ${reasonOf(error)}`);
@@ -86,7 +115,7 @@ export class Puller {
   }
 
   async #warn({ skipped, writes }: PullPlan, keys: readonly Wanted[]): Promise<void> {
-    const { prefix, mayDelete } = this.#goal;
+    const { prefix } = this.#goal;
     const keysOf = (some: readonly { name: string }[]) =>
       namesOf(some.map(({ name }) => prefix + name));
     const quoted = writes.filter(isQuotedJson);
@@ -96,34 +125,42 @@ export class Puller {
         ([reason, some]) => `skipped, because ${reason}: ${keysOf(some)}`,
       ),
       quoted.length > 0 &&
-      `a .json file gets a text in quotes; store JSON with --value-json: ${keysOf(quoted)}`,
-      keys.length === 0 && !mayDelete && `${namesOf([prefix])} has no keys`,
+      "a .json file gets a text in quotes; pull with --raw, or store JSON with --value-json: " +
+        keysOf(quoted),
+      keys.length === 0 && !this.mayDelete && `${namesOf([prefix])} has no keys`,
     ].filter((note) => note !== false);
     for (const note of notes) if (!this.#notes.has(note)) await this.#invocation.output.note(note);
     this.#notes = new Set(notes);
   }
 
   #report({ writes, deletions, skipped }: PullPlan, revision: number): Promise<void> {
+    const { folder, isDry } = this.#goal;
     const written = writes.map(({ name }) => name);
+    const counts = isDry
+      ? `${written.length} to write, ${deletions.length} to delete, ${skipped.length} to skip`
+      : `${written.length} written, ${deletions.length} deleted, ${skipped.length} skipped`;
     return this.#invocation.output.result({
-      json: { revision, written, deleted: deletions, skipped },
+      json: { revision, written, deleted: deletions, skipped, ...isDry && { dryRun: true } },
       text: [
         ...written.map((name) => `+ ${printableKey(name)}`),
         ...deletions.map((name) => `- ${printableKey(name)}`),
-        `${
-          printable(this.#goal.folder)
-        }: ${written.length} written, ${deletions.length} deleted, ` +
-        `${skipped.length} skipped at revision ${revision}`,
+        `${printable(folder)}: ${counts} at revision ${revision}`,
       ].join("\n"),
     });
   }
 
-  async #reload(): Promise<void> {
-    const { command } = this.#goal;
-    if (command.length === 0 || !this.#own.isReloadPending) return;
+  async #reload({ files }: PullPlan, loaded: FileVersions): Promise<void> {
+    const { folder, command } = this.#goal;
+    const present = versionsOf(folder, [...loaded.keys(), ...files]);
+    this.#isReloadDue ||= this.#own.isReloadPending || !areSame(loaded, present);
+    if (!this.#isReloadDue) return;
+    await this.#own.markReload();
     const signal = this.#signal;
     signal.throwIfAborted();
-    const code = await this.#invocation.context.runProgram(command, { env: {}, signal });
+    const ended = new AbortController();
+    this.#noteIfSlow(ended.signal).catch(() => {});
+    const code = await this.#invocation.context.runProgram(command, { env: {}, signal })
+      .finally(() => ended.abort());
     if (code !== 0) {
       const message = `Cannot reload: ${printable(command[0]!)} has exited with ${code}`;
       throw new CommandFailure(message, { code: "program_failed" });
@@ -131,5 +168,16 @@ export class Puller {
     // A command may also exit with 0 because it was told to stop.
     signal.throwIfAborted();
     this.#own.clearReload();
+    this.#isReloadDue = false;
+    this.#loaded = present;
+  }
+
+  async #noteIfSlow(ended: AbortSignal): Promise<void> {
+    await this.#pause(SLOW_COMMAND_MS, ended);
+    if (ended.aborted) return;
+    const name = printable(this.#goal.command[0]!);
+    await this.#invocation.output.note(
+      `${name} still runs after ${SLOW_COMMAND_MS / 1_000} s; no file changes until it ends`,
+    );
   }
 }

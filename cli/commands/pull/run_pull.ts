@@ -12,12 +12,20 @@ import { pause } from "../../pause.ts";
 import { matcherOf } from "../../sources/exclusion.ts";
 import { stopSignal } from "../../stop_signal.ts";
 import { connectWaiting } from "../../waiting_client.ts";
+import { isRoot, Lineage, sparedBy } from "./deletion_guards.ts";
 import { follow } from "./follow.ts";
 import { Puller, type PullGoal, type Snapshot } from "./puller.ts";
 
 const SETTLE_MS_DEFAULT = 500;
 
-type PullInvocation = Invocation<"delete" | "watch", "exclude" | "max-delete" | "settle">;
+const REPLACED =
+  "Cannot use --delete any longer: The store was replaced by one that began empty; " +
+  "restart this pull once all keys are back";
+
+type PullInvocation = Invocation<
+  "delete" | "dry-run" | "raw" | "watch",
+  "exclude" | "max-delete" | "settle"
+>;
 
 /** A pull that has begun. */
 interface Pulling {
@@ -31,7 +39,8 @@ export async function pull(invocation: PullInvocation): Promise<ExitCode> {
   const goal = goalOf(invocation);
   using stop = stopSignal(invocation.context);
   const { signal } = stop;
-  const pulling = { prefix: goal.prefix, puller: new Puller(invocation, { goal, signal }), signal };
+  const puller = new Puller(invocation, { goal, signal, pause });
+  const pulling = { prefix: goal.prefix, puller, signal };
   await (invocation.flags.has("watch") ? keepPulling : pullOnce)(invocation, pulling);
   return EXIT.ok;
 }
@@ -45,6 +54,12 @@ function goalOf(invocation: PullInvocation): PullGoal {
   if (!flags.has("watch") && flags.get("settle") !== undefined) {
     throw new UsageError("Cannot use --settle without --watch");
   }
+  if (flags.has("watch") && flags.has("dry-run")) {
+    throw new UsageError("Cannot use --dry-run with --watch");
+  }
+  if (flags.has("delete") && isRoot(folder)) {
+    throw new UsageError("Cannot use --delete: FOLDER is the root of the file system");
+  }
   return {
     prefix,
     folder,
@@ -52,6 +67,9 @@ function goalOf(invocation: PullInvocation): PullGoal {
     mayDelete: asksToDelete(flags, prefix),
     deletionsMax: countIn(flags, "max-delete") ?? Infinity,
     isExcluded: matcherOf(flags.all("exclude")),
+    isSpared: sparedBy(invocation, folder),
+    isDry: flags.has("dry-run"),
+    isRaw: flags.has("raw"),
   };
 }
 
@@ -78,9 +96,15 @@ async function keepPulling(
   { prefix, puller, signal }: Pulling,
 ): Promise<void> {
   const settleMs = durationMsIn(invocation.flags, "settle") ?? SETTLE_MS_DEFAULT;
+  await using waiting = connectWaiting(invocation);
+  const lineage = new Lineage(waiting.client);
   let lastFailure: string | null = null;
   const act = async (state: MirrorState) => {
     try {
+      if (puller.mayDelete && await lineage.breaksAt(state, signal)) {
+        puller.mayDelete = false;
+        await invocation.output.fail(new CommandFailure(REPLACED, { code: "empty_source" }));
+      }
       await puller.pull(snapshotOf(state));
       lastFailure = null;
     } catch (error) {
@@ -91,7 +115,6 @@ async function keepPulling(
     }
     return lastFailure === null;
   };
-  await using waiting = connectWaiting(invocation);
   try {
     await using mirror = await waiting.client.mirror(prefix, { signal });
     await follow(mirror, { act, settleMs, pause, signal });

@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import { syncDirectory } from "@raftkv/storage";
 import { CommandFailure, reasonOf } from "../../failures.ts";
 import { EXIT } from "../../exit_code.ts";
+import { namesOf } from "../../terminal/names.ts";
 import { printable } from "../../terminal/printable.ts";
 import { contentOf } from "./file_content.ts";
 import { foldersOf } from "./file_name.ts";
@@ -98,20 +99,47 @@ async function commit(
   { obstacles, deletions }: PullPlan,
   { folder, staged }: { readonly folder: string; readonly staged: Map<string, string> },
 ): Promise<void> {
-  const gone = new Set(obstacles);
-  const rest = deletions.filter((name) => !gone.has(name));
-  const changed = new Set(["", ...[...staged.keys(), ...rest].flatMap(foldersOf)]);
-  try {
-    for (const name of obstacles) Deno.removeSync(join(folder, name));
-    for (const [name, path] of staged) {
-      Deno.mkdirSync(dirname(join(folder, name)), { recursive: true });
-      Deno.renameSync(path, join(folder, name));
-      staged.delete(name);
+  const failures: { readonly path: string; readonly error: unknown }[] = [];
+  const changed = new Set<string>();
+  const change = (name: string, work: (path: string) => void) => {
+    const path = join(folder, name);
+    try {
+      work(path);
+      for (const parent of foldersOf(name)) changed.add(parent);
+    } catch (error) {
+      failures.push({ path, error });
     }
-    for (const name of rest) Deno.removeSync(join(folder, name));
-    for (const name of changed) await syncDirectory(join(folder, name));
-  } catch (error) {
-    const message = `Cannot change all files: ${printable(reasonOf(error))}; some may have changed`;
-    throw new CommandFailure(message, { code: CODE, exitCode: EXIT.unknown });
+  };
+  const gone = new Set(obstacles);
+  for (const name of obstacles) change(name, Deno.removeSync);
+  // The folders of obstacles are gone, or are those of a rename.
+  changed.clear();
+  for (const [name, source] of staged) {
+    change(name, (path) => {
+      Deno.mkdirSync(dirname(path), { recursive: true });
+      Deno.renameSync(source, path);
+      staged.delete(name);
+    });
   }
+  // A file that has kept its old content may still refer to the others.
+  const rest = failures.length > 0 ? [] : deletions.filter((name) => !gone.has(name));
+  for (const name of rest) change(name, (path) => rmSync(path, { force: true }));
+  for (const path of ["", ...changed].map((name) => join(folder, name))) {
+    await syncDirectory(path).catch((error) => failures.push({ path, error }));
+  }
+  if (failures.length === 0) return;
+  const causes = Array.from(
+    Map.groupBy(failures, ({ error }) => causeOf(error)),
+    ([cause, some]) => `${namesOf(some.map(({ path }) => path))}: ${cause}`,
+  );
+  const message = `Cannot change ${causes.join("; ")}; other files may have changed`;
+  throw new CommandFailure(message, { code: CODE, exitCode: EXIT.unknown });
+}
+
+/** Returns the reason of the system, without the call and the paths that follow it. */
+function causeOf(error: unknown): string {
+  const cause = printable(reasonOf(error).replace(/(?<=\(os error \d+\)).*/s, ""));
+  return (error as NodeJS.ErrnoException).code === "EBUSY"
+    ? `${cause}: mount its folder instead of the file`
+    : cause;
 }

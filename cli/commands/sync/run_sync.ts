@@ -42,7 +42,7 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
   for (const warning of warnings) await output.note(warning);
   const { deletions } = partsOf(plan);
   // A dry run fails too, so that the review of a change meets the limit before its merge.
-  checkDeletions(deletions.length, { deletionsMax, unit: "key" });
+  checkDeletions(deletions.map(({ key }) => key), { deletionsMax, unit: "key" });
   if (isDry || forecast === null) {
     if (output.isJson) await output.result({ json: { ...shown, warnings, written: 0 }, text: "" });
     return flags.has("check") && plan.hasDifference ? EXIT.failed : EXIT.ok;

@@ -4,7 +4,10 @@ import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { RawValue } from "@raftkv/client";
 import { refusalOfName } from "../../../../cli/commands/pull/file_name.ts";
 import { planPull } from "../../../../cli/commands/pull/plan.ts";
-import { withNode } from "../../in_process_node.ts";
+import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
+import { raftkv } from "../../fake_surroundings.ts";
+import { withNode, withToken } from "../../in_process_node.ts";
+import { LateNode } from "../../late_node.ts";
 import { folderOf } from "../sync/sources.ts";
 import { filesIn, putAll } from "./folders.ts";
 
@@ -66,7 +69,12 @@ Deno.test("where case is ignored, two keys never share a file, and a key's file 
   using folder = folderOf({ readme: "1", old: "1" });
   const keys = ["A/x", "README", "a/y", "caf\u00e9", "cafe\u0301"]
     .map((name) => ({ name, raw: new RawValue('"1"') }));
-  const target = { folder: folder.path, isExcluded: () => false, mayDelete: true };
+  const target = {
+    folder: folder.path,
+    isExcluded: () => false,
+    isSpared: () => false,
+    mayDelete: true,
+  };
   const { skipped, deletions } = planPull(keys, { ...target, ignoresCase: () => true });
   assertEquals([skipped.map(({ name }) => name), deletions], [["a/y", "cafe\u0301"], ["old"]]);
 });
@@ -80,4 +88,42 @@ Deno.test("names that are special on Windows are refused only there", () => {
 
 Deno.test("a key that is not UTF-8 has no file, since two of them could share one", () => {
   assertEquals(refusalOfName("a\udc80"), "its name is not UTF-8");
+});
+
+Deno.test("--delete spares the credentials in use, and what --exclude names by its full path", () =>
+  withToken({ read: ["p/"], write: [] }, async ({ env: { RAFTKV_TOKEN = "", ...env }, kv }) => {
+    const spared = { "in/token": RAFTKV_TOKEN, "in/a.local": "1", "in/own/x": "1" };
+    using site = folderOf({ ...spared, "in/old": "1" });
+    const folder = `${site.path}/in`;
+    Deno.symlinkSync("in/token", `${site.path}/link`);
+    await putAll(kv, { new: "2" });
+    const line = `pull p/ ${folder} --delete --exclude ${folder}/*.local --exclude ${folder}/own/`;
+    await raftkv(line.split(" "), { env: { ...env, RAFTKV_TOKEN_FILE: `${site.path}/link` } });
+    assertEquals(filesIn(site.path), { ...spared, "link": "->", "in/new": "2" });
+  }));
+
+Deno.test("--delete spares the certificates in use", async () => {
+  await using site = new InProcessCluster();
+  const node = await site.start(site.tls);
+  using folder = folderOf({ ...site.certificates("client"), old: "1" });
+  const { path } = folder;
+  const flags = `--cacert ${path}/ca --client-cert ${path}/cert --client-key ${path}/key`;
+  const env = { RAFTKV_ENDPOINTS: `https://localhost:${new URL(node.url).port}` };
+  for (const line of ["put p/new 2", `pull p/ ${path} --delete`]) {
+    const { code, stderr } = await raftkv(`${line} ${flags}`.split(" "), { env });
+    assertEquals(code, 0, stderr);
+  }
+  assertEquals(Object.keys(filesIn(path)).sort(), ["ca", "cert", "key", "new"]);
+});
+
+Deno.test("--delete refuses the root of the file system in any spelling", async () => {
+  // Without a node, not even a broken guard lets the pull reach a file.
+  await using absent = new LateNode();
+  using site = folderOf({});
+  Deno.symlinkSync("/", `${site.path}/link`);
+  for (const folder of ["/", "//.", "/missing/..", `${site.path}/link`]) {
+    const line = `pull p/ ${folder} --delete --dry-run`;
+    const { code, stderr } = await raftkv(line.split(" "), { env: absent.env });
+    assertEquals([code, stderr.includes("root of the file system")], [2, true], folder);
+  }
 });

@@ -101,7 +101,49 @@ Deno.test("a wrong line of pull changes nothing", () =>
         ` ${folder.path}`,
         `p/ ${folder.path} --max-delete 1`,
         `p/ ${folder.path} --settle 1s`,
+        `p/ ${folder.path} --watch --dry-run`,
       ]
     ) assertEquals((await command(`pull ${line}`)).code, 2, line);
     assertEquals(filesIn(folder.path), { old: "1" });
+  }));
+
+Deno.test("a dry run shows the plan, and neither changes a file nor runs the command", () =>
+  withNode(async ({ command, kv }) => {
+    using folder = folderOf({ old: "1" });
+    await putAll(kv, { a: "1" });
+    const line = `pull p/ ${folder.path} --delete`;
+    const plan = `+ a\n- old\n${folder.path}: 1 to write, 1 to delete, 0 to skip at revision 2\n`;
+    const dry = await command(`${line} --dry-run -- reload`);
+    assertEquals([dry.code, dry.stdout], [0, plan]);
+    const refused = await command(`${line} --dry-run --max-delete 0`);
+    assertEquals([refused.code, refused.stdout], [1, plan]);
+    assertMatch((await command(`${line} --max-delete 0`)).stderr, /allows 0: old\n/);
+    const { stdout } = await command(`pull p/ ${folder.path}/new --delete --dry-run --json`);
+    const { written, dryRun } = JSON.parse(stdout);
+    assertEquals([written, dryRun], [["a"], true]);
+    assertEquals(Array.from(Deno.readDirSync(folder.path), ({ name }) => name), ["old"]);
+  }));
+
+Deno.test("--raw writes a text into a .json file as it is, and other JSON as always", () =>
+  withNode(async ({ command, kv }) => {
+    using folder = folderOf({});
+    await kv.put("p/text.json", '{"a": 1}');
+    await kv.put("p/object.json", { a: 1 });
+    const line = `pull p/ ${folder.path}`;
+    assertStringIncludes((await command(line)).stderr, "--raw");
+    assertEquals((await command(`${line} --raw`)).stderr, "");
+    assertEquals(filesIn(folder.path), { "text.json": '{"a": 1}', "object.json": '{"a":1}\n' });
+    assertStringIncludes((await command(`${line} --raw`)).stdout, ": 0 written");
+  }));
+
+Deno.test("Consul's folder keys are ignored, and alone allow no deletion", () =>
+  withNode(async ({ command, kv }) => {
+    using folder = folderOf({ old: "1" });
+    const stdin = JSON.stringify(["p/", "p/sub/"].map((key) => ({ key, flags: 0, value: null })));
+    assertEquals((await command("import -", { stdin })).code, 0);
+    const pull = () => command(`pull p/ ${folder.path} --delete`);
+    assertEquals([(await pull()).code, filesIn(folder.path)], [1, { old: "1" }]);
+    await putAll(kv, { "sub/a": "" });
+    const { code, stderr } = await pull();
+    assertEquals([code, stderr, filesIn(folder.path)], [0, "", { "sub/a": "" }]);
   }));

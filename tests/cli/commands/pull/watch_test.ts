@@ -1,7 +1,10 @@
 // A pull that keeps running.
 
 import { assertEquals } from "@std/assert";
+import type { HealthAnswer } from "@raftkv/client";
+import { Lineage } from "../../../../cli/commands/pull/deletion_guards.ts";
 import { until } from "../../../support/harness/until.ts";
+import { heavy } from "../../../support/heavy.ts";
 import { raftkv } from "../../fake_surroundings.ts";
 import { withNode, withToken } from "../../in_process_node.ts";
 import { LateNode, startCommand } from "../../late_node.ts";
@@ -50,3 +53,42 @@ Deno.test("a watching pull fails at its start if the token may not read the pref
     using folder = folderOf({});
     assertEquals((await command(`pull p/ ${folder.path} --watch`)).code, 1);
   }));
+
+heavy.test("a watcher deletes nothing after an empty start, even at a higher revision", async () => {
+  await using node = new LateNode();
+  using folder = folderOf({});
+  const data = node.site.path("new-volume");
+  const early = await node.start({ data });
+  for (const value of ["1", "2", "3"]) await putAll(early, { b: value });
+  await node.stop();
+  await putAll(await node.start(), { a: "1" });
+  const line = `pull p/ ${folder.path} --watch --delete --settle 1ms --json`;
+  await using pull = startCommand(line, { env: node.env });
+  await until("the first pull", () => filesIn(folder.path).a);
+  await node.stop();
+  const kv = await node.start({ data });
+  await until("a key of the new store", () => filesIn(folder.path).b);
+  await putAll(kv, { c: "4" });
+  await until("another one", () => filesIn(folder.path).c);
+  assertEquals(filesIn(folder.path), { a: "1", b: "3", c: "4" });
+  assertEquals(pull.surroundings.stderr.text.match(/began empty/g)?.length, 1);
+});
+
+Deno.test("a restore is no empty start, and without ids a lower revision tells of one", async () => {
+  const cases: [states: [storeId: string | undefined, revision: number][], breaks: boolean][] = [
+    [[["a", 5], ["a", 6]], false],
+    [[[undefined, 1], ["a", 2]], false],
+    [[["a", 5], ["b", 1e9 + 3]], false],
+    [[["a", 1e9 + 9], ["b", 1e9 + 3]], false],
+    [[["a", 1e9 + 9], ["b", 2]], true],
+    [[[undefined, 5], [undefined, 2]], true],
+  ];
+  for (const [states, breaks] of cases) {
+    const stores = states.map(([storeId]) => ({ clusterId: "c", storeId }) as HealthAnswer);
+    const lineage = new Lineage({ health: () => Promise.resolve(stores.shift()!) });
+    const { signal } = new AbortController();
+    const found = [];
+    for (const [, revision] of states) found.push(await lineage.breaksAt({ revision }, signal));
+    assertEquals(found, [false, breaks], `${states}`);
+  }
+});

@@ -1,10 +1,12 @@
 // The staging and the renames of a pull.
 
-import { assertEquals, assertRejects } from "@std/assert";
+import { dirname } from "node:path";
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { RawValue } from "@raftkv/client";
 import { OwnFiles } from "../../../../cli/commands/pull/own_files.ts";
 import { planPull } from "../../../../cli/commands/pull/plan.ts";
 import { writePlan } from "../../../../cli/commands/pull/write.ts";
+import { CommandFailure } from "../../../../cli/failures.ts";
 import { withNode } from "../../in_process_node.ts";
 import { folderOf } from "../sync/sources.ts";
 import { filesIn, putAll } from "./folders.ts";
@@ -12,7 +14,13 @@ import { filesIn, putAll } from "./folders.ts";
 /** Returns the arguments with which a folder gets exactly these files. */
 function planned(folder: string, names: readonly string[]) {
   const keys = names.map((name) => ({ name, raw: new RawValue('"new"') }));
-  const target = { folder, isExcluded: () => false, mayDelete: true, ignoresCase: () => false };
+  const target = {
+    folder,
+    isExcluded: () => false,
+    isSpared: () => false,
+    mayDelete: true,
+    ignoresCase: () => false,
+  };
   const own = new OwnFiles({ folder, prefix: "p/" });
   const stop = new AbortController();
   const options = { folder, own, hasCommand: true, signal: stop.signal };
@@ -67,6 +75,42 @@ Deno.test("a pull removes the staged files of a killed one, but not those of ano
     await command(`pull p/ ${folder.path}`);
     assertEquals(Object.values(filesIn(folder.path)).sort(), ["1", "other/"]);
   }));
+
+Deno.test("a failed rename is named, the other renames go on, and nothing is deleted", async () => {
+  using folder = folderOf({ old: "old" });
+  const { plan, options, own } = planned(folder.path, ["a", "m", "z"]);
+  Deno.mkdirSync(`${folder.path}/m`);
+  const { message, exitCode } = await assertRejects(() => writePlan(plan, options), CommandFailure);
+  assertMatch(message, /\/m: Is a directory \(os error \d+\); other/);
+  assertEquals([exitCode, own.isReloadPending], [3, true]);
+  own.clearReload();
+  assertEquals(filesIn(folder.path), { a: "new", z: "new", old: "old" });
+});
+
+Deno.test("two pulls may mark the same reload, and delete the same file", async () => {
+  using folder = folderOf({ old: "old" });
+  const pulls = [planned(folder.path, ["a"]), planned(folder.path, ["a"])];
+  await Promise.all(pulls.map(({ own }) => own.markReload()));
+  for (const { plan, options } of pulls) await writePlan(plan, options);
+});
+
+Deno.test("a staged secret is never more readable than its target", async () => {
+  using folder = folderOf({ "private/key": "old" });
+  Deno.chmodSync(`${folder.path}/private/key`, 0o400);
+  const { plan, options, own } = planned(folder.path, ["private/key"]);
+  const seen: [folder: string, rightsOfOthers: number][] = [];
+  const look = () => {
+    const name = Object.keys(filesIn(folder.path)).find((name) => name.endsWith(".tmp"))!;
+    seen.push([dirname(name), modeOf(`${folder.path}/${name}`) & 0o077]);
+  };
+  // Whoever opens the file while it is still empty can read what comes later.
+  const { raw } = plan.writes[0]!;
+  const { bytes } = raw;
+  Object.defineProperty(raw, "bytes", { get: () => (look(), bytes) });
+  own.markReload = () => Promise.resolve(look());
+  await writePlan(plan, options);
+  assertEquals(seen, [["private", 0], ["private", 0]]);
+});
 
 function modeOf(path: string): number {
   return Deno.statSync(path).mode! & 0o777;

@@ -1,0 +1,25 @@
+// Notices that the files of a watcher were replaced or deleted, by whichever pull.
+
+import { join } from "node:path";
+
+/** The inode and the time of each file, by its name in the folder. */
+export type FileVersions = ReadonlyMap<string, string>;
+
+/** Returns the versions of those files that exist. */
+export function versionsOf(folder: string, names: Iterable<string>): FileVersions {
+  const versions = new Map<string, string>();
+  for (const name of new Set(names)) {
+    try {
+      const { ino, mtime, isFile } = Deno.lstatSync(join(folder, name));
+      if (isFile) versions.set(name, `${ino} ${mtime?.getTime()}`);
+    } catch {
+      // It is gone, or its folder is.
+    }
+  }
+  return versions;
+}
+
+/** Whether both have the same files in the same versions. */
+export function areSame(a: FileVersions, b: FileVersions): boolean {
+  return a.size === b.size && a.entries().every(([name, version]) => b.get(name) === version);
+}
