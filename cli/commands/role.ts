@@ -1,11 +1,13 @@
 // `raftkv role`: says what tokens may do.
 
+import { prefixesOfNamespace } from "@raftkv/client/namespace/internal";
 import { type Right, RIGHTS, type RoleJson } from "@raftkv/core/api";
 import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { UsageError } from "../failures.ts";
+import { reasonOf, UsageError } from "../failures.ts";
 import { printable } from "../terminal/printable.ts";
+import { lossNotes, prefixNotes } from "./role/notes.ts";
 import { textTable } from "../terminal/table.ts";
 
 /** Creates, deletes and lists roles. */
@@ -25,15 +27,18 @@ export const roleCommand: Command = {
         { name: "read", value: "PREFIX", summary: "allow reading keys with this prefix" },
         { name: "write", value: "PREFIX", summary: "allow writing keys with this prefix" },
         { name: "readwrite", value: "PREFIX", summary: "allow both" },
+        { name: "namespace", value: "NAME", summary: "allow both in all of this namespace" },
         { name: "right", value: "RIGHT", summary: `one of ${RIGHTS.join(", ")}` },
       ],
       details: [
         "Each flag may be repeated. The prefix '*' matches all keys.",
+        "The namespace shop has the keys below shop/, the Deno KV database shop, and the locks " +
+        "and elections whose names begin with shop/.",
         "A lock NAME needs --readwrite raftkv/locks/NAME/, and an election " +
-        "raftkv/elections/NAME/.",
+        "raftkv/elections/NAME/, with the name percent-encoded.",
       ],
       examples: [{
-        line: "raftkv role put shop --readwrite shop/ --read config/",
+        line: "raftkv role put shop --namespace shop --read config/",
         meaning: "Define the role of a program",
       }, {
         line: "raftkv role put backup --right snapshots",
@@ -59,12 +64,13 @@ export const roleCommand: Command = {
 };
 
 async function put(
-  invocation: Invocation<never, "read" | "write" | "readwrite" | "right">,
+  invocation: Invocation<never, "read" | "write" | "readwrite" | "namespace" | "right">,
   name: string,
 ): Promise<ExitCode> {
   const { flags, output } = invocation;
+  const namespaces = flags.all("namespace").flatMap(parseNamespace);
   const prefixes = (mode: "read" | "write") =>
-    [...flags.all(mode), ...flags.all("readwrite")].map(parsePrefix);
+    [...flags.all(mode), ...flags.all("readwrite")].map(parsePrefix).concat(namespaces);
   const role = {
     name,
     read: prefixes("read"),
@@ -72,8 +78,12 @@ async function put(
     rights: flags.all("right").map(parseRight),
   };
   await using client = connectFor(invocation);
+  const old = (await client.auth.roles()).find((each) => each.name === name);
   await client.auth.putRole(name, role);
-  await output.result({ json: role, text: await tableOf([role]) });
+  const warnings = [...old === undefined ? [] : lossNotes(old, role), ...prefixNotes(role)];
+  const json = warnings.length === 0 ? role : { ...role, warnings };
+  await output.result({ json, text: await tableOf([role]) });
+  for (const warning of warnings) await output.note(warning);
   return EXIT.ok;
 }
 
@@ -98,6 +108,14 @@ function parsePrefix(text: string): string {
   throw new UsageError(
     `Cannot read PREFIX: Expected the start of keys without a star, or '*' for all: "${text}"`,
   );
+}
+
+function parseNamespace(name: string): string[] {
+  try {
+    return prefixesOfNamespace(name);
+  } catch (error) {
+    throw new UsageError(reasonOf(error));
+  }
 }
 
 function parseRight(text: string): Right {

@@ -1,4 +1,9 @@
-// The name of a namespace, and the prefixes that belong to it.
+/**
+ * The name of a namespace, and the prefixes that belong to it. These names are outside the promise of
+ * compatibility: any release may change them.
+ *
+ * @module
+ */
 
 import { isDatabaseName } from "@raftkv/core/api";
 import { ELECTIONS, LOCKS } from "../lease/claim_keys.ts";

@@ -31,6 +31,21 @@ needs("chromium").test("an operator creates a role and a token, and revokes it",
   const role = (await auth.roles()).find(({ name }) => name === "shop");
   assertEquals([role?.read.toSorted(), role?.write], [["deno/app/'users'/", "shop/"], ["shop/"]]);
 
+  await page.waitFor(CLOSED);
+  await page.click("Edit shop");
+  await page.fill("Add a namespace", "deno");
+  await page.click("Save");
+  await page.shows("dialog", /name is reserved/);
+  await page.fill("Add a namespace", "shop");
+  await page.click("Save");
+  await page.waitFor(CLOSED);
+  assertEquals((await auth.roles()).find(({ name }) => name === "shop")?.write.toSorted(), [
+    "deno/shop/",
+    "raftkv/elections/shop%2F",
+    "raftkv/locks/shop%2F",
+    "shop/",
+  ]);
+
   await page.click("New token");
   await page.fill("Name", "till");
   for (const name of ["shop", "After a time"]) await page.click(name);

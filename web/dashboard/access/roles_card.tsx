@@ -2,6 +2,7 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { prefixesOfNamespace } from "@raftkv/client/namespace/internal";
 import type { Right, RoleJson, TokenJson } from "@raftkv/core/api";
 import { send } from "../api/store.ts";
 import { counted } from "../format.ts";
@@ -100,11 +101,13 @@ function RoleEditor({ role, roles, onClose }: {
   const rights = roles.find(({ name }) => name === ROOT)?.rights ?? permissions.rights;
 
   async function save(_: string, fields: FormFields): Promise<undefined> {
-    const { name = role.name, read = "", write = "" } = fields;
+    const { name = role.name, namespace = "", read = "", write = "" } = fields;
     if (role === EMPTY && roles.some((each) => each.name === name)) {
       throw new Error(`Nothing was changed: The role ${name} exists already`);
     }
-    const prefixes = { read: prefixesOfLines(read), write: prefixesOfLines(write) };
+    const added = namespace.trim() === "" ? [] : prefixesOfNamespace(namespace.trim());
+    const prefixesIn = (lines: string) => [...new Set([...prefixesOfLines(lines), ...added])];
+    const prefixes = { read: prefixesIn(read), write: prefixesIn(write) };
     await send("putRole", { name, ...prefixes, rights: checkedIn(fields) as Right[] });
   }
 
@@ -120,6 +123,10 @@ function RoleEditor({ role, roles, onClose }: {
           Name <input name="name" required />
         </label>
       )}
+      <label>
+        Add a namespace <input name="namespace" />
+      </label>
+      <p class="quiet">The role may read and write its keys, database, locks and elections.</p>
       <label>
         Prefixes to read <textarea name="read" rows={3} defaultValue={linesOfPrefixes(role.read)} />
       </label>
