@@ -40,7 +40,8 @@ export async function tryClaim(
   { what, value, options, isBusy = false }: ClaimRequest,
 ): Promise<Hold | null> {
   const { ttl = TTL_SECONDS_DEFAULT, ...request } = options;
-  const term = await store.grant(ttl, request);
+  const refuse = (error: unknown) => Promise.reject(withNeededAccess(error, prefix));
+  const term = await store.grant(ttl, request).catch(refuse);
   return await inPlace(store, { term, isBusy }, async (context) => {
     const key = keyOf(prefix, term);
     const place = { key, value, lease: term.id };
@@ -48,7 +49,7 @@ export async function tryClaim(
     if (token === null) return null;
     const inTime = await withTimeLeft(term, context, request);
     return new Hold(store, { what, key, token, revision: token, term: inTime });
-  });
+  }).catch(refuse);
 }
 
 /**
@@ -76,7 +77,7 @@ export async function claim(
         return await joinQueue(store, prefix, { ...request, waitLimit });
       } catch (error) {
         waitLimit.signal.throwIfAborted();
-        if (!isPositionLost(error)) throw error;
+        if (!isPositionLost(error)) throw withNeededAccess(error, prefix);
       }
       await waitLimit.sleep(backoffMs(attempts, store.random()));
     }
@@ -135,6 +136,12 @@ async function inPlace<Taken extends Hold | null>(
       store.places.delete(lease);
     }
   }
+}
+
+/** Adds the queue's prefix to a denial. A node names only a key, which differs in each attempt. */
+function withNeededAccess(error: unknown, prefix: string): unknown {
+  if (!(error instanceof KvError) || error.code !== "permission_denied") return error;
+  return new KvError(`${error.message} Its role needs --readwrite ${prefix}`, error);
 }
 
 function keyOf(prefix: string, { id }: LeaseTerm): string {
