@@ -91,10 +91,13 @@ async function noteFullStore(
   memory: MemoryJson | undefined,
 ): Promise<void> {
   if (memory === undefined || memory.level === "ok") return;
-  const { level, usedBytes, quotaBytes } = memory;
+  const { level, usedBytes, quotaBytes, leaseBytes = 0 } = memory;
   await output.note(
     `the store is ${level === "full" ? "full" : "nearly full"}, at ${sizeText(usedBytes)} of ` +
       `${sizeText(quotaBytes)}: raftkv del --prefix FOLDER frees a folder's memory, ` +
       "and the history then shrinks by itself",
   );
+  if (leaseBytes > 0) {
+    await output.note(`leases take ${sizeText(leaseBytes)}: raftkv lease list shows them`);
+  }
 }

@@ -34,9 +34,9 @@ export const healthCommand: Command = defineCommand({
     "one leader. A cluster with a full disk or memory quota refuses writes, but still serves reads " +
     "and deletes: to fail then too, use --fail-on critical.",
     "Then lists the findings, each with its remedy: silent members, cut links, versions, clocks, " +
-    "contents, certificates, quota, memory, disks, slow or pending syncs, members that do not " +
-    "advance, backups and open ports. Findings cover all members, and need a token if the cluster " +
-    "requires one. Without it, --fail-on fails.",
+    "contents, certificates, tokens, quota, memory, disks, slow or pending syncs, members that " +
+    "do not advance, backups and open ports. Findings cover all members, and need a token if the " +
+    "cluster requires one. Without it, --fail-on fails.",
   ],
   examples: [
     {

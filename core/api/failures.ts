@@ -184,7 +184,7 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
   ),
   quota_exceeded: row(
     507,
-    "The store has reached its memory quota; delete keys or raise `--quota-bytes`.",
+    "The store has reached its memory quota; delete keys, revoke leases or raise `--quota-bytes`.",
   ),
   internal: {
     status: 500,

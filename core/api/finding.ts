@@ -22,6 +22,7 @@ export interface Finding {
     | "clock"
     | "certificate"
     | "credentials"
+    | "token"
     | "quota"
     | "memory"
     | "disk"

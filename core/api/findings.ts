@@ -25,6 +25,7 @@ export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
     ...[certificate, credentials, processMemory, disk, unsavedState, syncs, openPort].flatMap((
       check,
     ) => machinesOf(status).flatMap(check)),
+    ...tokens(status),
   ];
   return ["critical", "warning"].flatMap((level) => all.filter((each) => each.level === level));
 }
@@ -218,6 +219,20 @@ function credentials({ host, nodeId }: Machine): readonly Finding[] {
   ];
 }
 
+/** The finding is never critical, because a token may be meant to expire. */
+function tokens({ expiringTokens }: ClusterStatusAnswer): readonly Finding[] {
+  if (expiringTokens === undefined) return [];
+  const { count, leftMs, names } = expiringTokens;
+  const subject = count === 1 ? "A token expires" : `The first of ${count} tokens expires`;
+  const list = names.length === 0 ? "" : `: ${names.join(", ")}`;
+  return [{
+    kind: "token",
+    level: "warning",
+    problem: `${subject} in ${describeAge(leftMs)}${list}.`,
+    remedy: "Give each program a new token, and revoke its old one: raftkv token list shows them.",
+  }];
+}
+
 function smallHosts({ memory, nodes }: ClusterStatusAnswer): readonly Finding[] {
   const liveBytes = memory === undefined ? Infinity : memory.usedBytes - memory.historyBytes;
   return nodes.flatMap(({ id, host }): readonly Finding[] => {
@@ -248,11 +263,15 @@ function mebibytesOf(bytes: number): number {
 
 function quota({ memory, nodes, since }: ClusterStatusAnswer): readonly Finding[] {
   if (memory === undefined || memory.level === "ok") return [];
+  const leaseMebibytes = mebibytesOf(memory.leaseBytes ?? 0);
+  const leases = leaseMebibytes === 0
+    ? ""
+    : `revoke leases (they take ${leaseMebibytes} MiB, and raftkv lease list shows them), `;
   return [{
     kind: "quota",
     level: memory.level === "full" ? "critical" : "warning",
     problem: `The ${describeMemory(memory).split(":")[0]}.`,
-    remedy: "Delete keys that you can spare (raftkv du shows the largest), or raise " +
+    remedy: `Delete keys that you can spare (raftkv du shows the largest), ${leases}or raise ` +
       `--quota-bytes${whereQuotaIsSet(nodes, memory.quotaBytes)}.`,
     ...since?.memory && { since: since.memory },
   }];

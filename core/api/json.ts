@@ -401,6 +401,8 @@ export interface ClusterStatusAnswer extends ResponseOf<"status"> {
    * @see {@linkcode BackupsJson}
    */
   readonly backups?: TypeOf<"Backups">;
+  /** The tokens in the last tenth of their life, and in its last week; left out if there are none. */
+  readonly expiringTokens?: TypeOf<"ExpiringTokens">;
   /** The beginnings of the responding node's troubles; left out if it has none of them. */
   readonly since?: {
     /**

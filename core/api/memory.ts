@@ -12,6 +12,8 @@ export interface MemoryJson extends TypeOf<"Memory"> {
   readonly usedBytes: number;
   /** The part of it that compaction can free. */
   readonly historyBytes: number;
+  /** The part of it that leases take; nodes of earlier releases leave it out. */
+  readonly leaseBytes?: number;
   /** The smallest quota of the members, without learners that wait for a larger one. */
   readonly quotaBytes: number;
   /** `high` from 80% of the quota without the history; `full` while the store refuses to grow. */
@@ -28,5 +30,5 @@ export function describeMemory(
   const size = `${used} MiB of its memory quota of ${quota} MiB`;
   if (level === "ok") return `store uses ${size}`;
   const state = level === "full" ? "full" : "nearly full";
-  return `store is ${state}, at ${size}: delete keys or raise --quota-bytes`;
+  return `store is ${state}, at ${size}: delete keys, revoke leases or raise --quota-bytes`;
 }

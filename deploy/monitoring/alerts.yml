@@ -86,7 +86,7 @@ groups:
         expr: raftkv_memory_full == 1
         labels: { severity: critical }
         annotations:
-          summary: "The store of {{ $labels.instance }} is full: delete keys or raise --quota-bytes"
+          summary: "The store of {{ $labels.instance }} is full: delete keys, revoke leases or raise --quota-bytes"
       - alert: RaftKVProcessMemoryHigh
         expr: process_resident_memory_bytes / raftkv_process_memory_limit_bytes > 0.9
         for: 2m
@@ -127,6 +127,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} serves everybody: run raftkv auth enable"
+      - alert: RaftKVTokenExpiring
+        expr: max by (job) (raftkv_auth_tokens_expiring) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "A token of {{ $labels.job }} is about to expire: run raftkv health"
       - alert: RaftKVClockSkew
         expr: abs(raftkv_network_peer_clock_skew_seconds) > 1
         for: 5m

@@ -8,6 +8,7 @@ import { createEtcdService } from "../etcd/service.ts";
 import { Semaphore } from "../flow/mod.ts";
 import { createApp } from "../http/app.ts";
 import { callerOf } from "../http/middleware.ts";
+import { ExpiringTokens } from "../auth/expiring_tokens.ts";
 import { AtomicWrites } from "../kv_connect/atomic_writes.ts";
 import type { GrpcHandler } from "../listener/grpc.ts";
 import { MemoryObserver } from "../monitor/memory_level.ts";
@@ -31,6 +32,7 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
   const service = new ReplicatedStore(options);
   const { version, renewals, writeQueue, events } = service;
   const authTasks = new AuthTasks(service, version, options);
+  const tokens = new ExpiringTokens(service.guard);
   const quota = new OwnQuota(service, options);
   const admin = new StoreAdmin(service, options);
   const backups = createBackups({ service, admin }, options);
@@ -42,7 +44,7 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
     quota: service.memory,
     socketWatches: sockets.watchCount,
   });
-  const reports = new NodeReports({ service, replica, node, store, quota, backups });
+  const reports = new NodeReports({ service, replica, node, store, quota, tokens, backups });
   const services = { service, admin, reports };
   const { app, sockets, atomicWrites, etcd } = createInterfaces(services, options);
   const drainWrites = () => {
@@ -62,6 +64,7 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
       ...service.parts(),
       memoryReporter(service, onEvent),
       { onTurn: (nowMs) => authTasks.onTurn(nowMs) },
+      { review: () => tokens.review() },
       { review: () => quota.review() },
       { drain: () => atomicWrites.drain() },
       { review: () => etcd.review(service.servingLeaderId), stop: () => etcd.stop() },

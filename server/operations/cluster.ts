@@ -14,7 +14,11 @@ export const status = clusterOperation("status", {
   call: ({ timeout: timeoutMs = STATUS_TIMEOUT_MS_DEFAULT }, { reports }) => ({
     kind: "node",
     needs: { kind: "token" },
-    respond: async () => ({ json: JSON.stringify(await reports.clusterStatus({ timeoutMs })) }),
+    respond: async ({ guard }, caller) => {
+      const mayListTokens = guard.check(caller, [{ kind: "right", right: "tokens" }]) === null;
+      const response = await reports.clusterStatus({ timeoutMs }, { mayListTokens });
+      return { json: JSON.stringify(response) };
+    },
   }),
 });
 

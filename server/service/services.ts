@@ -259,7 +259,10 @@ export interface ReportService {
    *
    * @throws {ApiError} if the node stops, or too many of these calls are pending
    */
-  clusterStatus(limit: TimeLimit): Promise<ClusterStatusAnswer>;
+  clusterStatus(
+    limit: TimeLimit,
+    caller: { readonly mayListTokens: boolean },
+  ): Promise<ClusterStatusAnswer>;
 
   /** Returns the last status of a member's machine; null if it has reported none. */
   hostStatus(member: NodeId): HostJson | null;

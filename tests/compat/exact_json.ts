@@ -28,7 +28,7 @@ const PASSING: ReadonlySet<string> = new Set([
   ...["clusterVersion", "clusterVersionMax"],
   // These depend on the machine and its clock.
   ...["timeMs", "clockSkewMs", "usedBytes", "historyBytes", "quotaBytes", "host", "findings"],
-  ...["earliestMs", "memoryBytes", "requestsPerSecond", "connections", "watches"],
+  ...["earliestMs", "leaseBytes", "memoryBytes", "requestsPerSecond", "connections", "watches"],
 ]);
 
 /** Reads JSON, numbers as they are written. */

@@ -58,6 +58,10 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
   [expiringOn(129), /^certificate warning .*"CN=ca".* expires in 29 d/],
   [expiringOn(101), /^certificate critical .* expires in 24 h/],
   [expiringOn(97), /^certificate critical .* expired 3 d ago/],
+  [
+    { expiringTokens: { count: 2, leftMs: 5_000, names: ["a", "b"] } },
+    /^token warning The first of 2 tokens expires in 5 s: a, b\./,
+  ],
   [withHost({ unusable: ["secret"] }), /^credentials warning n2 cannot use its new secret/],
   [withHost({ faults: ["It is odd"] }), /^credentials warning n2 reports: It is odd\./],
   [{ memory: { ...MEMORY, level: "high" } }, /^quota warning .* at 9 MiB .* 10 MiB\. Delete/],

@@ -82,6 +82,8 @@ export const CLUSTER_OPERATIONS = {
       backups: "Backups?",
       /** The beginnings of the responding node's troubles; left out if it has none of them. */
       since: "Onsets?",
+      /** The tokens in the last tenth of their life, and in its last week; left out if there are none. */
+      expiringTokens: "ExpiringTokens?",
     },
   },
   comparison: {
@@ -330,6 +332,8 @@ export const CLUSTER_SHAPES = {
     usedBytes: "integer",
     /** The part of it that compaction can free. */
     historyBytes: "integer",
+    /** The part of it that leases take; nodes of earlier releases leave it out. */
+    leaseBytes: "integer?",
     /** The smallest quota of the members, without learners that wait for a larger one. */
     quotaBytes: "integer",
     /** `high` from 80% of the quota without the history; `full` while the store refuses to grow. */
@@ -424,6 +428,14 @@ export const CLUSTER_SHAPES = {
     subject: "string",
     /** The end of its validity, in milliseconds since 1970. */
     expiresMs: "integer",
+  },
+  ExpiringTokens: {
+    /** Their number. */
+    count: "integer",
+    /** The time until the first of them expires. */
+    leftMs: "integer",
+    /** The names of the first ten to expire; empty without the right `tokens`. */
+    names: "string[]",
   },
   Protection: "'tokens' | 'tls'",
   Disk: {

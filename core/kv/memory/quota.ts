@@ -53,5 +53,6 @@ export function memoryJsonOf(usage: MemoryUsage, quotaBytes: number): MemoryJson
   const liveBytes = liveBytesOf(usage, quotaBytes);
   const isHigh = liveBytes >= quotaBytes * HIGH_PART;
   const level = freeBytesOf(usage, quotaBytes) <= 0 ? "full" : isHigh ? "high" : "ok";
-  return { usedBytes: usedBytesOf(usage), historyBytes: usage.history, quotaBytes, level };
+  const { history: historyBytes, leases: leaseBytes } = usage;
+  return { usedBytes: usedBytesOf(usage), historyBytes, leaseBytes, quotaBytes, level };
 }

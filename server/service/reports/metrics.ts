@@ -147,7 +147,7 @@ function machineMetrics({ service }: ReportSources): readonly string[] {
 }
 
 function storeMetrics(
-  { service: { monitor, stateBytes } }: ReportSources,
+  { service: { monitor, stateBytes }, tokens }: ReportSources,
   store: StoreGauges,
 ): readonly string[] {
   const { quota } = store;
@@ -165,6 +165,7 @@ function storeMetrics(
     metric("raftkv_mvcc_current_revision", "The current revision.", store.revision),
     metric("raftkv_mvcc_compact_revision", "The first readable revision.", store.compactRevision),
     metric("raftkv_mvcc_watchers", "Open watches.", store.socketWatches + monitor.streamedWatches),
+    metric("raftkv_auth_tokens_expiring", "Tokens about to expire.", tokens?.list().length ?? 0),
   ];
 }
 

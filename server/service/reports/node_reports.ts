@@ -14,6 +14,8 @@ import { hostStatusOf } from "./host_status.ts";
 import { metricsText } from "./metrics.ts";
 import { clusterBackups, type ReportedService, type ReportSources } from "./sources.ts";
 
+const TOKEN_NAMES_MAX = 10;
+
 /** Reads its sources at each call, and keeps no state. */
 export class NodeReports implements ReportService {
   readonly sources: ReportSources;
@@ -49,7 +51,10 @@ export class NodeReports implements ReportService {
     return metricsText(this.sources);
   }
 
-  async clusterStatus(limit: TimeLimit): Promise<ClusterStatusAnswer> {
+  async clusterStatus(
+    limit: TimeLimit,
+    { mayListTokens }: { readonly mayListTokens: boolean },
+  ): Promise<ClusterStatusAnswer> {
     const { service, replica } = this.sources;
     const members = await service.memberStatuses(limit);
     const { leaderId, term } = service.status();
@@ -69,6 +74,7 @@ export class NodeReports implements ReportService {
       ...(replica.isShortOfRoom ? { shortOfRoom: true } : {}),
       ...(backups === null ? {} : { backups }),
       ...(Object.keys(since).length === 0 ? {} : { since }),
+      ...this.#expiringTokens(mayListTokens),
     };
   }
 
@@ -85,6 +91,13 @@ export class NodeReports implements ReportService {
     // The leader records the incarnation of a node when it has reached it.
     const isMet = members.find((member) => member.id === id)?.incarnation !== undefined;
     return isMet && replica.reports.has(id) ? "log" : "connection";
+  }
+
+  #expiringTokens(mayListTokens: boolean): Pick<ClusterStatusAnswer, "expiringTokens"> {
+    const tokens = this.sources.tokens?.list() ?? [];
+    if (tokens.length === 0) return {};
+    const names = mayListTokens ? tokens.slice(0, TOKEN_NAMES_MAX).map(({ name }) => name) : [];
+    return { expiringTokens: { count: tokens.length, leftMs: tokens[0]!.leftMs, names } };
   }
 
   #nodeStatus({ member: { id, url }, status }: MemberStatus): NodeStatusJson {

@@ -5,6 +5,7 @@ import type { MemoryUsage, RetentionPolicy } from "@raftkv/core/kv";
 import type { BackupState, NodeId } from "@raftkv/core/raft";
 import type { MemberStatus, Replica } from "@raftkv/core/replica";
 import type { CredentialGauges } from "../../auth/credentials.ts";
+import type { ExpiringTokens } from "../../auth/expiring_tokens.ts";
 import type { ServingNode, TimeLimit } from "../services.ts";
 
 /** The sources of a node's reports. A report leaves out what it has no source for. */
@@ -14,6 +15,7 @@ export interface ReportSources {
   readonly node?: () => NodeGauges;
   readonly store?: () => StoreGauges;
   readonly quota?: QuotaGauges;
+  readonly tokens?: Pick<ExpiringTokens, "list">;
   /** Null if the node writes no backups. */
   readonly backups: { state: BackupState; directory: BackupDirectoryJson | null } | null;
 }

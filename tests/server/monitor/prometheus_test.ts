@@ -28,6 +28,7 @@ const CASES: Readonly<Record<string, readonly [string, string, string]>> = {
   RaftKVCertificateExpiring: ["raftkv_tls_certificate_expiry_timestamp_seconds", "2e6+0", "1e6+0"],
   RaftKVCredentialsUnusable: ["raftkv_credentials_unusable", "0+0", "1+0"],
   RaftKVTokensOff: ["raftkv_auth_enabled", "1+0", "0+0"],
+  RaftKVTokenExpiring: ["raftkv_auth_tokens_expiring", "0+0", "1+0"],
   RaftKVClockSkew: ['raftkv_network_peer_clock_skew_seconds{peer="n2"}', "0+0", "-5+0"],
   RaftKVBackupOverdue: ["raftkv_backup_age_seconds", "3700+0", "7300+0"],
   RaftKVBackupFailing: ["raftkv_backup_failing", "0+0", "1+0"],

@@ -8,12 +8,13 @@ import { useSession } from "../session.ts";
 export function QuotaNote(): JSX.Element | null {
   const memory = useSession().node.history?.memory;
   if (memory === undefined) return null;
-  const { usedBytes, quotaBytes, historyBytes, level } = memory;
+  const { usedBytes, quotaBytes, historyBytes, leaseBytes = 0, level } = memory;
   return (
     <p class={level === "ok" ? "quiet" : "notice"}>
       {level !== "ok" && <b>To free memory, open a large folder or key and delete it.</b>}{" "}
       The store uses {size(usedBytes)} of {size(quotaBytes)}. Of that, {size(historyBytes)}{" "}
       is history, which shrinks by itself to make room.
+      {leaseBytes > 0 && ` Leases take ${size(leaseBytes)}.`}
     </p>
   );
 }
