@@ -7,6 +7,8 @@
  *
  * It also reads `RAFTKV_DATABASE`, `DENO_KV_ACCESS_TOKEN`, and the files of `RAFTKV_CACERT`,
  * `RAFTKV_CLIENT_CERT` and `RAFTKV_CLIENT_KEY`. A path still opens a local database.
+ * Without `DENO_KV_ACCESS_TOKEN` it reads the file of `RAFTKV_TOKEN_FILE`, and reads it again when a node
+ * refuses the token.
  *
  * Deno does not preload modules in workers. A worker opens the same database with Deno's own client,
  * unless it imports this module.
@@ -14,6 +16,7 @@
  * @module
  */
 
+import type { TokenSource } from "@raftkv/client";
 import { AtomicBuilder } from "./atomic_builder.ts";
 import { ClusterKv } from "./cluster_kv.ts";
 import { KvU64 } from "./kv_u64.ts";
@@ -60,13 +63,20 @@ function databaseAt(path: string): string | undefined {
   return folder === undefined ? undefined : url.slice(folder.length);
 }
 
-function connectOptions(): OpenKvOptions {
+function connectOptions(): OpenKvOptions<TokenSource> {
   const tls = Object.entries(TLS_VARIABLES).flatMap(([field, name]) => {
     const file = variable(name);
     return file === undefined ? [] : [[field, Deno.readTextFileSync(file)]];
   });
-  const token = variable("DENO_KV_ACCESS_TOKEN");
+  const token = variable("DENO_KV_ACCESS_TOKEN") ?? tokenFileReader();
   return { endpoints, token, ...tls.length === 0 ? {} : { tls: Object.fromEntries(tls) } };
+}
+
+function tokenFileReader(): TokenSource | undefined {
+  // A program may have permission for the other variables only.
+  const { state } = Deno.permissions.querySync({ name: "env", variable: "RAFTKV_TOKEN_FILE" });
+  const file = state === "granted" ? variable("RAFTKV_TOKEN_FILE") : undefined;
+  return file === undefined ? undefined : () => Deno.readTextFile(file);
 }
 
 function define(name: string, value: unknown): void {

@@ -8,6 +8,7 @@ import { ENCODING } from "@raftkv/core/kv-connect";
 import { decodeValue } from "../../../client/denokv/value_codec.ts";
 import { RaftKV } from "@raftkv/embed";
 import { CHECKOUT } from "../../support/harness/checkout.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { Program } from "../../support/harness/program.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { slow } from "../../support/needs.ts";
@@ -107,4 +108,33 @@ slow.test("with the preload, a program and its workers open the database of the 
   }
   assertEquals((await store.get(["runs"])).value, new Deno.KvU64(2n));
   assertStringIncludes(await run([], ""), "Set RAFTKV_ENDPOINTS");
+});
+
+const ROTATING_APP = `
+  const kv = await Deno.openKv();
+  const write = () => kv.set([1], 1).then(() => "ok", (error) => error.code);
+  const first = await write();
+  Deno.copyFileSync("root.token", "app.token");
+  console.log(first, await write());
+  kv.close();`;
+
+slow.test("the preload follows a token file, unless it has a token or may not look for the file", async () => {
+  await using site = new InProcessCluster();
+  const { node, token } = await site.withTenant();
+  site.files.write("app.ts", ROTATING_APP);
+  const run = async (flags: readonly string[], variables = {}) => {
+    const file = site.files.write("app.token", `${token}\n`);
+    const env = { RAFTKV_ENDPOINTS: node.url, RAFTKV_TOKEN_FILE: file, ...variables };
+    const preload = import.meta.resolve("@raftkv/denokv/preload");
+    const args = ["run", "-qRWNES", ...flags, "-c", `${CHECKOUT}/deno.json`, "--preload", preload];
+    await using program = new Program(Deno.execPath(), [...args, "app.ts"], {
+      cwd: site.files.path,
+      env,
+    });
+    await program.ended;
+    return program.stdout + program.stderr;
+  };
+  assertEquals(await run([]), "permission_denied ok\n");
+  assertEquals(await run([], { DENO_KV_ACCESS_TOKEN: site.root }), "ok ok\n");
+  assertEquals(await run(["--deny-env=RAFTKV_TOKEN_FILE"]), "unauthenticated unauthenticated\n");
 });
