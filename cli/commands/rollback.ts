@@ -38,6 +38,7 @@ export const rollbackCommand: Command = defineCommand({
     "holds now, keys whose lease has ended, and keys or values that are too large for a " +
     "transaction. If it is interrupted, " +
     "resume it with the command that it has printed. --timeout is for each request, and 30s by default.",
+    "It also skips a key whose lease the token may not use, and then exits with code 1.",
     "If the history has no room for the values that it replaces, it warns first and prints no undo.",
     MOMENT_HELP,
   ],

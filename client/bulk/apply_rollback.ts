@@ -1,10 +1,15 @@
 // Carries out the plan of a rollback, in transactions that write only keys that are unchanged since.
 
-import { KvError, type KvErrorCode } from "../kv_error.ts";
 import { when } from "../txn/compare.ts";
 import { put, remove } from "../txn/txn_operation.ts";
 import { batchesOf, type BatchLimits } from "./batch.ts";
-import type { RollbackChange, RollbackPlan, SkippedKey, SkipReason } from "./plan_rollback.ts";
+import {
+  type RollbackChange,
+  type RollbackPlan,
+  type SkippedKey,
+  type SkipReason,
+  skipReasonOf,
+} from "./plan_rollback.ts";
 import { asOneChange, type BulkOptions, forEachConcurrently, type Send } from "./send.ts";
 
 /** The result of a rollback. */
@@ -30,12 +35,6 @@ export const ROLLBACK_BATCH: BatchLimits<Write> = {
 /** The transactions in flight: enough to hide round trips, few enough to leave room for others. */
 const WIDTH = 4;
 
-/** The refusals that one key of a transaction can cause. */
-const REFUSALS: Partial<Record<KvErrorCode, SkipReason>> = {
-  lease_not_found: "lease_ended",
-  lease_full: "lease_full",
-};
-
 /** Writes the changes of a plan as new revisions. After a failure, some of them may be written. */
 export function applyRollback(
   send: Send,
@@ -53,9 +52,14 @@ async function writeBatches(
   const skipped = [...plan.skipped];
   let restored = 0;
   let revision = plan.revision;
+  // A client may pause after each denial, to look for a new token.
+  const forbiddenLeases = new Set<unknown>();
   /** Writes a batch. If one of its keys stands in the way, halves it until that key is alone. */
   const work = async (batch: readonly RollbackChange[]): Promise<void> => {
-    const outcome = await applyBatch(send, batch);
+    const leases = batch.map(({ past }) => past?.lease);
+    const isForbidden = leases.some((lease) => forbiddenLeases.has(lease));
+    const outcome = isForbidden ? "lease_forbidden" : await applyBatch(send, batch);
+    if (outcome === "lease_forbidden" && batch.length === 1) forbiddenLeases.add(leases[0]);
     if (typeof outcome === "number") {
       restored += batch.length;
       revision = Math.max(revision, outcome);
@@ -84,8 +88,6 @@ async function applyBatch(
     const { succeeded, revision } = await send("txn", { compare, success });
     return succeeded ? revision : "changed";
   } catch (error) {
-    const reason = error instanceof KvError ? REFUSALS[error.code] : undefined;
-    if (reason === undefined) throw error;
-    return reason;
+    return skipReasonOf(error);
   }
 }

@@ -2,7 +2,7 @@
 
 import type { TypeOf } from "@raftkv/core/api";
 import { rawOf, type RawValue } from "../wire/raw_json.ts";
-import { orNull } from "../kv_error.ts";
+import { KvError } from "../kv_error.ts";
 import { isClaimKey } from "../lease/claim_keys.ts";
 import { mergeByKey } from "./key_order.ts";
 import {
@@ -60,6 +60,7 @@ export type SkipReason =
   | "leased"
   | "lease_ended"
   | "lease_full"
+  | "lease_forbidden"
   | "too_large"
   | "not_text";
 
@@ -70,6 +71,7 @@ export const SKIP_REASONS: Readonly<Record<SkipReason, string>> = {
   leased: "a lease holds it now, so it may be a lock",
   lease_ended: "its lease has ended",
   lease_full: "its lease has too many keys",
+  lease_forbidden: "the token may not use its lease, which holds other keys too",
   too_large: "it is too large for a transaction",
   not_text: "it is not UTF-8, so that only etcd's API can write it",
 };
@@ -116,10 +118,13 @@ export async function planRollback(send: Send, options: RollbackOptions): Promis
     if (reason === null) changes.push(change);
     else skipped.push({ key, reason });
   }
-  const ended = await endedLeases(send, changes, signal);
-  const hasEnded = ({ past }: RollbackChange) => ended.has(past?.lease);
-  for (const { key } of changes.filter(hasEnded)) skipped.push({ key, reason: "lease_ended" });
-  return { revision, until, changes: changes.filter((change) => !hasEnded(change)), skipped };
+  const unusable = await unusableLeases(send, changes, signal);
+  for (const { key, past } of changes) {
+    const reason = unusable.get(past?.lease);
+    if (reason !== undefined) skipped.push({ key, reason });
+  }
+  const possible = changes.filter(({ past }) => !unusable.has(past?.lease));
+  return { revision, until, changes: possible, skipped };
 }
 
 /** An entry of the store, or one that the caller has given. */
@@ -175,17 +180,29 @@ const VALUE_BYTES_MAX = 1_048_576;
 /** The largest request, without room for the key twice with escapes. */
 const VALUE_JSON_BYTES_MAX = 1_572_864 - 13 * KEY_BYTES_MAX;
 
-async function endedLeases(
+async function unusableLeases(
   send: Send,
   changes: readonly RollbackChange[],
   signal: AbortSignal | undefined,
-): Promise<ReadonlySet<PastEntry["lease"]>> {
-  const ended = new Set<PastEntry["lease"]>([null]);
+): Promise<ReadonlyMap<PastEntry["lease"], SkipReason>> {
+  const unusable = new Map<PastEntry["lease"], SkipReason>([[null, "lease_ended"]]);
   const work = async (lease: string) => {
-    const found = await orNull("lease_not_found", send("leaseTimeToLive", { lease }));
-    if (found === null) ended.add(lease);
+    await send("leaseTimeToLive", { lease })
+      .catch((error) => unusable.set(lease, skipReasonOf(error)));
   };
   const leases = new Set(changes.flatMap(({ past }) => past?.lease ?? []));
   await forEachConcurrently(leases, { width: 32, signal, work });
-  return ended;
+  return unusable;
+}
+
+/** Returns the reason for a refusal that the lease of one key can cause. Throws any other error. */
+export function skipReasonOf(error: unknown): SkipReason {
+  if (!(error instanceof KvError)) throw error;
+  const { code, message, outcome } = error;
+  if (code === "lease_not_found") return "lease_ended";
+  if (code === "lease_full") return "lease_full";
+  // Only the message tells a forbidden lease from a forbidden key, which must end the rollback.
+  const isOfLease = /^The token may not \w+ all keys of the lease/.test(message);
+  if (code === "permission_denied" && isOfLease && outcome !== "unknown") return "lease_forbidden";
+  throw error;
 }

@@ -12,7 +12,7 @@ import {
 import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
-import { UsageError } from "../../failures.ts";
+import { CommandFailure, UsageError } from "../../failures.ts";
 import { prefixIn } from "../../parse/keys.ts";
 import { describeTime, momentIn, revisionAt } from "../../parse/moment.ts";
 import { counted } from "../../parse/units.ts";
@@ -78,6 +78,7 @@ export async function rollback(
       json: { ...source, restored: 0, changes, skipped: plan.skipped },
       text: describePlan(planned, Infinity),
     });
+    failIfForbidden(plan.skipped);
     return EXIT.ok;
   }
   const explanation = describePlan(planned, SHOWN_KEYS) +
@@ -106,7 +107,19 @@ export async function rollback(
   const kept = undoable === false ? 0 : restoredWithLease(plan, skipped);
   // With --include-leased the undo could free a lock that was taken during this rollback.
   if (kept > 0) await output.note(`that skips the ${counted(kept, "restored key")} with a lease`);
+  failIfForbidden(skipped);
   return EXIT.ok;
+}
+
+/** Fails for keys that another token could restore. */
+function failIfForbidden(skipped: readonly SkippedKey[]): void {
+  const { length } = skipped.filter(({ reason }) => reason === "lease_forbidden");
+  if (length === 0) return;
+  throw new CommandFailure(
+    `Cannot restore ${counted(length, "key")} with a lease: ` +
+      "Use a token that may read and write all keys of the lease",
+    { code: "permission_denied" },
+  );
 }
 
 function restoredWithLease({ changes }: RollbackPlan, skipped: readonly SkippedKey[]): number {
