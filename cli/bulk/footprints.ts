@@ -114,10 +114,10 @@ async function* entriesAmong(
   given: readonly string[],
 ): AsyncGenerator<StoredEntry> {
   // A bound is UTF-8, and the end is one byte longer than its key.
-  const keys = given.filter((key) =>
-    key !== "" && key.isWellFormed() && sizeOfText(key) < LIMITS.keyBytesMax
-  )
-    .sort(compareKeys);
+  const isBound = (key: string) => key.isWellFormed() && sizeOfText(key) < LIMITS.keyBytesMax;
+  const others = given.filter((key) => !isBound(key));
+  if (others.length > 0) yield* client.list({ prefix: prefixOfAll(others), pageSize: PAGE_KEYS });
+  const keys = given.filter((key) => key !== "" && isBound(key)).sort(compareKeys);
   const end = `${keys.at(-1)}\0`;
   for (let at = 0; at < keys.length;) {
     const { items, cursor } = await client.listPage({ start: keys[at]!, end, limit: PAGE_KEYS });
@@ -126,6 +126,15 @@ async function* entriesAmong(
     const last = items.at(-1)!.key;
     do at++; while (at < keys.length && compareKeys(keys[at]!, last) <= 0);
   }
+}
+
+/** Returns a common prefix of some keys that a request can carry. */
+function prefixOfAll(keys: readonly string[]): string {
+  let prefix = keys[0]!.slice(0, LIMITS.keyBytesMax / 4);
+  for (const key of keys) {
+    while (!key.startsWith(prefix) || !prefix.isWellFormed()) prefix = prefix.slice(0, -1);
+  }
+  return prefix;
 }
 
 function isFragile({ key, raw, lease }: StoredEntry): boolean {

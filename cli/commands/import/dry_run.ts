@@ -27,7 +27,7 @@ export async function dryRun(
     readonly signal: AbortSignal;
   },
 ): Promise<ExitCode> {
-  const { output, context: { stdout, stderr } } = invocation;
+  const { output, context: { stdout } } = invocation;
   const first: string[] = [];
   const refusals: string[] = [];
   const sizes = new ImportSizes();
@@ -60,19 +60,30 @@ export async function dryRun(
     text: [...first, text].join("\n"),
   });
   if (refused > KEYS_SHOWN) refusals.push(`and at ${counted(refused - KEYS_SHOWN, "more key")}`);
-  const warnings = [
+  await printWarnings(invocation, [
     ...refusals,
-    ...count === 0 ? [] : await askCluster(invocation, { sizes, signal }),
-  ];
-  for (const each of warnings) await output.note(each);
-  if (output.isJson && warnings.length > 0) await stderr.write(`${printableJson({ warnings })}\n`);
+    ...count === 0 ? [] : await askCluster(invocation, { sizes, signal, compacts: false }),
+  ]);
   return EXIT.ok;
 }
 
+/** Prints warnings on standard error, also with `--json`. */
+export async function printWarnings(
+  { output, context: { stderr } }: Invocation,
+  warnings: readonly string[],
+): Promise<void> {
+  for (const each of warnings) await output.note(each);
+  if (output.isJson && warnings.length > 0) await stderr.write(`${printableJson({ warnings })}\n`);
+}
+
 /** Returns the notes that need the cluster, or the reason why they are missing. */
-async function askCluster(
+export async function askCluster(
   invocation: Invocation,
-  { sizes, signal }: { readonly sizes: ImportSizes; readonly signal: AbortSignal },
+  { sizes, signal, compacts }: {
+    readonly sizes: ImportSizes;
+    readonly signal: AbortSignal;
+    readonly compacts: boolean;
+  },
 ): Promise<string[]> {
   const unchecked = "could not check which values it would replace";
   const absent = new AbortController();
@@ -92,7 +103,7 @@ async function askCluster(
       replaced,
       forbidden === null ? null : `would stop at ${shown(forbidden)}: The token may not write it`,
       check.quotaWarning(footprint),
-      await check.forecast(footprint),
+      await check.forecast(compacts ? "compacts" : footprint),
     ].filter((note) => note !== null);
   } catch (error) {
     const reason = clauseOf(stop.aborted ? stop.reason : error);
@@ -101,9 +112,13 @@ async function askCluster(
 }
 
 function describeReplaced(keys: readonly string[]): string | null {
-  if (keys.length === 0) return null;
+  return keys.length === 0 ? null : `would replace ${describeValues(keys)}`;
+}
+
+/** Counts the values of some keys, and names the first keys. */
+export function describeValues(keys: readonly string[]): string {
   const names = [...keys.slice(0, KEYS_SHOWN).map(shown), ...keys.length > KEYS_SHOWN ? ["…"] : []];
-  return `would replace ${counted(keys.length, "value")}: ${names.join(", ")}`;
+  return `${counted(keys.length, "value")}: ${names.join(", ")}`;
 }
 
 function shown(key: string): string {

@@ -1,6 +1,7 @@
 // Imports a running etcd, and lets the revisions of the cluster continue above its own.
 
-import { KvError } from "@raftkv/client";
+import { type Client, KvError } from "@raftkv/client";
+import { escapeBytes, toBinaryString } from "@raftkv/core/codec";
 import type { Invocation } from "../../command.ts";
 import type { EtcdOption } from "../../etcd/location.ts";
 import { connectFor } from "../../connect/connection.ts";
@@ -14,12 +15,21 @@ import { moveFailure } from "../../deno_kv/copy.ts";
 import { TIMEOUT_MS_DEFAULT } from "../../deno_kv/remote_database.ts";
 import { describeStop } from "./stop_report.ts";
 import type { CallLimits } from "../../etcd/calls.ts";
+import { askCluster, describeValues, printWarnings } from "./dry_run.ts";
+import { ImportSizes } from "./sizes.ts";
 import { EtcdCopy } from "./etcd_copy.ts";
 import { EtcdSource } from "../../etcd/source.ts";
-import { UndoCheck } from "../../bulk/undo_check.ts";
+import { nullIfRefused, UndoCheck } from "../../bulk/undo_check.ts";
 import { describeKey, EtcdTarget } from "../../etcd/target.ts";
 
 const KEYS_SHOWN = 10;
+
+/** The keys of one revision, except the first `skip` without a lease. */
+interface SourcePart {
+  readonly source: EtcdSource;
+  readonly revision: number;
+  readonly skip: number;
+}
 
 /** Imports the etcd at a URL. */
 export async function importEtcd(
@@ -35,7 +45,7 @@ export async function importEtcd(
   const limits = { timeoutMs, signal: stop.signal };
   using source = new EtcdSource(invocation, { url, ...limits });
   if (flags.has("dry-run")) {
-    await show(invocation, source).catch((error) => {
+    await show(invocation, { source, signal: stop.signal }).catch((error) => {
       throw moveFailure(error, "nothing was stored");
     });
   } else await store(invocation, { source, limits });
@@ -55,6 +65,7 @@ async function store(
   const elapsedMs = () => Math.round(performance.now() - startedMs);
   let first = { revision: 0, count: 0 };
   let last = { revision: 0 };
+  let replaced: readonly string[] | null;
   const copy: EtcdCopy = new EtcdCopy(source, {
     target,
     onStored() {
@@ -65,6 +76,11 @@ async function store(
   });
   try {
     first = await source.head();
+    replaced = await replacedKeys(client, { source, revision: first.revision, skip });
+    if (replaced === null) await output.note("could not check which values the import replaces");
+    else if (replaced.length > 0) {
+      await output.note(`the import replaces ${describeValues(replaced)}`);
+    }
     const check = await UndoCheck.begin(invocation, client);
     const subject = "An import from etcd compacts the history.";
     const warning = await check.forecast("compacts");
@@ -82,8 +98,9 @@ async function store(
   const { stored, leases, expired } = copy;
   const { revision } = first;
   const missed = last.revision - first.revision;
+  const counts = { stored, replaced: replaced?.length, leases, expired };
   await output.result({
-    json: { stored, leases, expired, revision, missed, format: "etcd", elapsedMs: elapsedMs() },
+    json: { ...counts, revision, missed, format: "etcd", elapsedMs: elapsedMs() },
     text: `stored ${counted(stored, "key")} and ${counted(leases, "lease")} of etcd's revision ` +
       `${revision} in ${describeSeconds(elapsedMs())}` +
       (expired > 0 ? `; skipped ${counted(expired, "key")} whose lease has ended` : ""),
@@ -95,6 +112,30 @@ async function store(
   }
 }
 
+/** Returns the keys of an import that the cluster has already; null if the token may not read them. */
+async function replacedKeys(client: Client, part: SourcePart): Promise<readonly string[] | null> {
+  // An empty cluster spares etcd a second reading.
+  if (await client.count({ prefix: "" }).catch(nullIfRefused) === 0) return [];
+  const { sizes } = await survey(part);
+  const { footprint, existing } = await sizes.measure(client);
+  return footprint === null ? null : existing;
+}
+
+/** Reads etcd to its end, and keeps no values. */
+async function survey({ source, revision, skip }: SourcePart) {
+  const firstKeys: string[] = [];
+  const leases = new Set<number | bigint>();
+  const sizes = new ImportSizes();
+  let unleased = 0;
+  for await (const pair of source.pairs(revision)) {
+    if (firstKeys.length < KEYS_SHOWN) firstKeys.push(describeKey(pair));
+    if (pair.lease !== 0) leases.add(pair.lease);
+    else if (unleased++ < skip) continue;
+    sizes.addSize(escapeBytes(toBinaryString(pair.key)), pair.value.length);
+  }
+  return { firstKeys, leases, sizes };
+}
+
 function explainHistory(error: unknown): never {
   if (!(error instanceof KvError) || error.code !== "range_too_large") throw error;
   throw new KvError("The cluster has too much history: run raftkv compact first", error);
@@ -104,14 +145,14 @@ function ignoreCompacted(error: unknown): void {
   if (!(error instanceof KvError) || error.code !== "compacted") throw error;
 }
 
-async function show({ output }: Invocation, source: EtcdSource): Promise<void> {
+async function show(
+  invocation: Invocation<never, "skip">,
+  { source, signal }: { readonly source: EtcdSource; readonly signal: AbortSignal },
+): Promise<void> {
+  const { flags, output } = invocation;
+  const skip = countIn(flags, "skip") ?? 0;
   const { revision, count } = await source.head();
-  const firstKeys: string[] = [];
-  const leases = new Set<number | bigint>();
-  for await (const pair of source.pairs(revision)) {
-    if (firstKeys.length < KEYS_SHOWN) firstKeys.push(describeKey(pair));
-    if (pair.lease !== 0) leases.add(pair.lease);
-  }
+  const { firstKeys, leases, sizes } = await survey({ source, revision, skip });
   const what = `${counted(count, "key")} and ${counted(leases.size, "lease")}`;
   await output.result({
     json: { count, leases: leases.size, revision, format: "etcd" },
@@ -121,4 +162,5 @@ async function show({ output }: Invocation, source: EtcdSource): Promise<void> {
       `would store ${what} of etcd's revision ${revision}`,
     ].join("\n"),
   });
+  await printWarnings(invocation, await askCluster(invocation, { sizes, signal, compacts: true }));
 }

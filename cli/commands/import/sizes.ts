@@ -24,6 +24,11 @@ export class ImportSizes {
     this.#batches++;
   }
 
+  /** Adds a key of an import that compacts the history, so that its revisions do not count. */
+  addSize(key: string, sizeBytes: number): void {
+    this.#sizes.set(key, sizeBytes);
+  }
+
   /** Reads the values that the pairs would replace. */
   measure(client: Client): Promise<Measured & { readonly existing: readonly string[] }> {
     return measureWrites(client, { sizes: this.#sizes, revisions: this.#batches });

@@ -86,6 +86,23 @@ heavy.test("an import copies keys, leases and the order of locks, above the sour
   assertEquals((await watch.next())?.canceled, true);
 });
 
+heavy.test("an import names the values that it replaces, before it compacts anything", async () => {
+  await using site = new InProcessCluster();
+  using owned = new DisposableStack();
+  const { target, args } = await twoNodes(site, owned);
+  for (const key of ["large", "unrelated", "\xff\xfe"]) await target.call("put", { key });
+  const dry = await raftkv([...args, "--dry-run"]);
+  assertMatch(dry.stderr, /would replace 2 values: large, .*\n.* the history cannot keep/);
+  const rest = await raftkv([...args, "--dry-run", "--skip", "3", "--json"]);
+  assertMatch(JSON.parse(rest.stderr).warnings[0], /^would replace 1 value: /);
+
+  const declined = await raftkv(args, { isTerminal: true, stdin: "no\n" });
+  assertMatch(declined.stderr, /replaces 2 values: large, [^]*Type yes[^]*Nothing was changed/);
+  assertEquals(revisionOf(await target.call("range", { key: "large", revision: 2 })), 4);
+  const { code, stdout } = await raftkv([...args, "--json"]);
+  assertEquals([code, JSON.parse(stdout).replaced], [0, 2]);
+});
+
 Deno.test("an import reads one revision, skips ended leases, and tells of later writes", async () => {
   await using site = new InProcessCluster();
   using owned = new DisposableStack();
