@@ -46,6 +46,7 @@ export const GROUPS: readonly Group[] = [
       "docs/deployment.md",
       "docs/containers.md",
       "docs/security.md",
+      "docs/guides/sharing-a-cluster.md",
       "docs/sizing.md",
       "docs/monitoring.md",
       "docs/backup.md",
