@@ -30,6 +30,7 @@ const MAY_IMPORT: Readonly<Record<Member, readonly string[]>> = {
     "core/api",
     "core/deno-kv",
     "client/bulk",
+    "client/namespace/internal",
     "client/node-connection",
     "denokv/queues",
   ],
