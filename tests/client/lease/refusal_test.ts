@@ -1,13 +1,13 @@
 // Locks and elections that a token may not use.
 
 import { assertEquals, assertRejects } from "@std/assert";
-import { KvError } from "@raftkv/client";
+import { type Client, KvError } from "@raftkv/client";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 
 Deno.test("the refusal of a lock or an election names the prefix that covers it", async () => {
   await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
-  const kv = site.connect(node, { token });
+  const kv = site.connect(node, { token }) as Client;
   const attempts = {
     "raftkv/locks/a%2Fb/": () => kv.lock("a/b"),
     "raftkv/locks/c/": () => kv.tryLock("c"),
