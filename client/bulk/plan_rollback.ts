@@ -71,7 +71,7 @@ export const SKIP_REASONS: Readonly<Record<SkipReason, string>> = {
   leased: "a lease holds it now, so it may be a lock",
   lease_ended: "its lease has ended",
   lease_full: "its lease has too many keys",
-  lease_forbidden: "the token may not use its lease, which holds other keys too",
+  lease_forbidden: "the token may not use its lease",
   too_large: "it is too large for a transaction",
   not_text: "it is not UTF-8, so that only etcd's API can write it",
 };

@@ -33,10 +33,10 @@ needs("chromium").test("an operator creates a role and a token, and revokes it",
 
   await page.waitFor(CLOSED);
   await page.click("Edit shop");
-  await page.fill("Add a namespace", "deno");
+  await page.fill("Namespace to read and write", "deno");
   await page.click("Save");
   await page.shows("dialog", /name is reserved/);
-  await page.fill("Add a namespace", "shop");
+  await page.fill("Namespace to read and write", "shop");
   await page.click("Save");
   await page.waitFor(CLOSED);
   assertEquals((await auth.roles()).find(({ name }) => name === "shop")?.write.toSorted(), [

@@ -124,9 +124,8 @@ function RoleEditor({ role, roles, onClose }: {
         </label>
       )}
       <label>
-        Add a namespace <input name="namespace" />
+        Namespace to read and write <input name="namespace" />
       </label>
-      <p class="quiet">The role may read and write its keys, database, locks and elections.</p>
       <label>
         Prefixes to read <textarea name="read" rows={3} defaultValue={linesOfPrefixes(role.read)} />
       </label>
