@@ -1,4 +1,4 @@
-// Admission control for the thread: the one queue in which handshakes, reads and requests wait.
+// Admission control for the thread: a port has one queue for reads and requests, and one for handshakes.
 //
 // The runtime serves many ready sockets before it polls again or runs a timer, and each may bring many
 // requests. Without a bound, that round grows with the load until heartbeats miss their time, and a write

@@ -79,6 +79,8 @@ class PortListener implements NodeListener {
   /** The connections that have sent no request yet. */
   readonly #newcomers = new WeakMap<Connection, Admitted>();
   readonly #admission: Admission;
+  /** In a queue with the reads, all handshakes of a crowd would begin before the first could end. */
+  readonly #handshakes: Admission;
   readonly #refusals = new Reminder();
   #isClosing = false;
 
@@ -88,6 +90,7 @@ class PortListener implements NodeListener {
     this.#files = dataDirectory === null ? null : new OpenFiles(host.resources, dataDirectory);
     this.#reserve = new PortReserve(host.clock);
     this.#admission = new Admission(host);
+    this.#handshakes = new Admission(host);
     this.#options = options;
     this.#port = host.network.listen(options.address);
     this.host = this.#port.address.host;
@@ -111,6 +114,7 @@ class PortListener implements NodeListener {
     await this.#accepting;
     await this.#connections.close(this.#options.limits.closeMsMax);
     this.#admission.close();
+    this.#handshakes.close();
     this.#webSockets.close();
   }
 
@@ -207,7 +211,7 @@ class PortListener implements NodeListener {
       // A client of gRPC takes a node with which it has agreed on HTTP/2 for one that serves it.
       return await tls.accept(incoming.stream, {
         offersHttp2: !isInReserve,
-        admit: incoming.admit,
+        admit: (cost) => this.#handshakes.admit(incoming.source, cost),
       });
     } finally {
       this.#connections.delete(waiting);

@@ -64,7 +64,10 @@ export class RequestQueue {
 
   /** Starts the handlers of the waiting requests, now or in their turn. */
   dispatch(): void {
-    this.#serve(this.#urgent);
+    // One probe or renewal shares the turn of its read. A second turn would come behind all new watches.
+    const urgent = this.#urgent;
+    if (!urgent.isAwaitingTurn && startableIn(urgent) > 0) this.#start(urgent, 1);
+    this.#serve(urgent);
     this.#serve(this.#usual);
     this.#arrivalMs = null;
   }

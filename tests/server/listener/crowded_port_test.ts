@@ -10,6 +10,8 @@ import { Admission } from "../../../server/flow/mod.ts";
 import type { IncomingConnection, Resources } from "../../../server/host/host.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { WEBSOCKET_PATH } from "../../../server/listener/client_socket.ts";
+import { RequestQueue } from "../../../server/listener/http2/request_queue.ts";
+import type { Http2Stream } from "../../../server/listener/http2/stream.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { OpenFiles } from "../../../server/listener/open_files.ts";
 import { LISTENER_LIMITS, type ListenerOptions } from "../../../server/listener/options.ts";
@@ -262,6 +264,32 @@ Deno.test("clients that stall in their handshake hold up no other", async () => 
     await writeAll(client, Uint8Array.of(HANDSHAKE_RECORD, 3, 1));
   }
   assertEquals(await tls.shakeHands(port.listener.port), "h2");
+});
+
+Deno.test("a request does not wait behind the handshakes that have not begun", async () => {
+  await using tls = await withCertificates();
+  const { host, runSlice } = hostAtRest();
+  await using port = serve({ host, credentials: tls.credentials });
+  for (let count = 0; count < 2 * ROUND_COST / HANDSHAKE_COST; count++) {
+    const client = port.clients.use(await rawConnect(port.listener.port));
+    await writeAll(client, Uint8Array.of(HANDSHAKE_RECORD));
+  }
+  await until("handshakes to wait", runSlice);
+  await writeAll(port.clients.use(await rawConnect(port.listener.port)), bytesOf(head("GET /")));
+  await until("the request to begin", () => port.seen.paths.length === 1);
+  while (runSlice());
+});
+
+Deno.test("one renewal of a read needs no further turn", () => {
+  const queue = new RequestQueue({ host: systemHost, admit: () => new Promise(() => {}) });
+  const begun: string[] = [];
+  for (const path of ["/v1/watch", "/v1/leases/1/keepalive", "/v1/leases/2/keepalive"]) {
+    const respond = () => new Promise(() => begun.push(path));
+    queue.add({ path, respond } as unknown as Http2Stream);
+  }
+  queue.dispatch();
+  queue.dispatch();
+  assertEquals(begun, ["/v1/leases/1/keepalive"]);
 });
 
 const URGENT_PATHS = [
