@@ -117,6 +117,7 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
     has: "startNode",
     prints: /^http:\/\/127\.0\.0\.1:\d+\n$/,
   },
+  { document: "docs/guides/sharing-a-cluster.md", has: "kv.namespace(", leaves: "billing/report" },
   { document: "client/mod.ts", has: "kv.get(", leaves: "db.host" },
   { document: "client/watch/mirror.ts", has: "kv.mirror(", prints: /^20\n$/ },
   { document: "client/wire/raw_json.ts", has: "account.raw", leaves: "copy" },
