@@ -9,7 +9,6 @@ import { counted } from "../parse/units.ts";
 import { sizeOfText } from "../sources/stored_form.ts";
 import { supervise } from "../supervise.ts";
 import { namesOf } from "../terminal/names.ts";
-import { printableJson } from "../terminal/printable.ts";
 
 /** The variables with which a program could sign in. A certificate may be bound to a token. */
 const CREDENTIALS: readonly string[] = [
@@ -87,7 +86,7 @@ async function readVariables(
     const keys = namesOf(skipped.map(({ key }) => key));
     warnings.push(`skipped ${counted(skipped.length, "key")} ${reason}: ${keys}`);
   }
-  await warn(invocation, warnings);
+  await invocation.output.warn(warnings);
   return Object.fromEntries(byRefusal.get(null)?.map(({ name, text }) => [name, text!]) ?? []);
 }
 
@@ -95,14 +94,6 @@ async function readVariables(
 function lacksSlash(prefix: string, settings: readonly Setting[]): boolean {
   if (prefix.endsWith("/") || settings.some(({ name }) => VARIABLE_NAME.test(name))) return false;
   return settings.some(({ name }) => name.startsWith("/"));
-}
-
-/** Writes notes, or under `--json` one object. Standard output belongs to the program. */
-async function warn({ output, context }: Invocation, warnings: readonly string[]): Promise<void> {
-  for (const warning of warnings) await output.note(warning);
-  if (output.isJson && warnings.length > 0) {
-    await context.stderr.write(`${printableJson({ warnings })}\n`);
-  }
 }
 
 /** Returns the reason why a key is no variable; null if it is one. */

@@ -2,7 +2,7 @@
 
 import { KvError, RawValue } from "@raftkv/client";
 import { FAILURES } from "@raftkv/core/api";
-import { printableJsonText } from "@raftkv/core/api/printable";
+import { printableJson, printableJsonText } from "@raftkv/core/api/printable";
 import {
   clauseOf,
   CommandFailure,
@@ -84,6 +84,14 @@ export class Output {
     if (this.isJson) return;
     const { stderr } = this.#context;
     await stderr.write(`${styleOf(stderr, this.#context).yellow("note")}: ${text}\n`);
+  }
+
+  /** Writes notes that `--json` does not hide: they are then one object on standard error. */
+  async warn(warnings: readonly string[]): Promise<void> {
+    for (const warning of warnings) await this.note(warning);
+    if (this.isJson && warnings.length > 0) {
+      await this.#context.stderr.write(`${printableJson({ warnings })}\n`);
+    }
   }
 
   /** Sets the possible reason why the next request may fail; empty if none is known. */

@@ -5,7 +5,7 @@ import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { clauseOf } from "../../failures.ts";
 import { counted } from "../../parse/units.ts";
-import { printableJson, printableKey, shortened, shownPair } from "../../terminal/printable.ts";
+import { printableKey, shortened, shownPair } from "../../terminal/printable.ts";
 import { UndoCheck } from "../../bulk/undo_check.ts";
 import { needsEtcdApi } from "./beyond_limits.ts";
 import { ImportSizes } from "./sizes.ts";
@@ -60,20 +60,11 @@ export async function dryRun(
     text: [...first, text].join("\n"),
   });
   if (refused > KEYS_SHOWN) refusals.push(`and at ${counted(refused - KEYS_SHOWN, "more key")}`);
-  await printWarnings(invocation, [
+  await output.warn([
     ...refusals,
     ...count === 0 ? [] : await askCluster(invocation, { sizes, signal, compacts: false }),
   ]);
   return EXIT.ok;
-}
-
-/** Prints warnings on standard error, also with `--json`. */
-export async function printWarnings(
-  { output, context: { stderr } }: Invocation,
-  warnings: readonly string[],
-): Promise<void> {
-  for (const each of warnings) await output.note(each);
-  if (output.isJson && warnings.length > 0) await stderr.write(`${printableJson({ warnings })}\n`);
 }
 
 /** Returns the notes that need the cluster, or the reason why they are missing. */

@@ -15,7 +15,7 @@ import { moveFailure } from "../../deno_kv/copy.ts";
 import { TIMEOUT_MS_DEFAULT } from "../../deno_kv/remote_database.ts";
 import { describeStop } from "./stop_report.ts";
 import type { CallLimits } from "../../etcd/calls.ts";
-import { askCluster, describeValues, printWarnings } from "./dry_run.ts";
+import { askCluster, describeValues } from "./dry_run.ts";
 import { ImportSizes } from "./sizes.ts";
 import { EtcdCopy } from "./etcd_copy.ts";
 import { EtcdSource } from "../../etcd/source.ts";
@@ -162,5 +162,5 @@ async function show(
       `would store ${what} of etcd's revision ${revision}`,
     ].join("\n"),
   });
-  await printWarnings(invocation, await askCluster(invocation, { sizes, signal, compacts: true }));
+  await output.warn(await askCluster(invocation, { sizes, signal, compacts: true }));
 }

@@ -176,8 +176,8 @@ export class Puller {
     await this.#pause(SLOW_COMMAND_MS, ended);
     if (ended.aborted) return;
     const name = printable(this.#goal.command[0]!);
-    await this.#invocation.output.note(
+    await this.#invocation.output.warn([
       `${name} still runs after ${SLOW_COMMAND_MS / 1_000} s; no file changes until it ends`,
-    );
+    ]);
   }
 }
