@@ -141,7 +141,9 @@ async function inPlace<Taken extends Hold | null>(
 /** Adds the queue's prefix to a denial. A node names only a key, which differs in each attempt. */
 function withNeededAccess(error: unknown, prefix: string): unknown {
   if (!(error instanceof KvError) || error.code !== "permission_denied") return error;
-  return new KvError(`${error.message} Its role needs --readwrite ${prefix}`, error);
+  const advice = "With a role for a namespace, use its view, or the name NAMESPACE/NAME. " +
+    `Any other role needs --readwrite ${prefix}`;
+  return new KvError(`${error.message} ${advice}`, error);
 }
 
 function keyOf(prefix: string, { id }: LeaseTerm): string {

@@ -206,6 +206,7 @@ export class Registration implements AsyncDisposable {
       ttl: this.#ttl,
       signal,
       timeoutMs: Infinity,
+      ...this.#lifecycle.requestLimit,
     });
     if (last?.term.storeLost?.aborted) this.#written = null;
     this.#generation = endpoints.stores.generation;
@@ -230,7 +231,11 @@ export class Registration implements AsyncDisposable {
     const scope = new RequestScope(this.#context.timers, Infinity, signals);
     const { signal } = scope;
     this.#valueChanged = new AbortController();
-    const context = { ...this.#context, left: this.#valueChanged.signal };
+    const context = {
+      ...this.#context,
+      list: this.#lifecycle.list,
+      left: this.#valueChanged.signal,
+    };
     try {
       for await (const event of follow(context, { key: this.key, initial: true, signal })) {
         if (event.type === "reset") {
@@ -262,7 +267,11 @@ export class Registration implements AsyncDisposable {
       return this.#report(takenError(this.key, { isOwn: places.has(found.lease ?? "") }));
     }
     const ifUnchanged = found && { modRevision: found.modRevision };
-    const request = inStoreOf(term, { signal, timeoutMs: Infinity });
+    const request = inStoreOf(term, {
+      signal,
+      timeoutMs: Infinity,
+      ...this.#lifecycle.requestLimit,
+    });
     const options = { ...request, ifUnchanged, lease: term.id };
     try {
       const { createRevision, revision } = await kv.put(this.key, value.raw, options);

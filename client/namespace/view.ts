@@ -40,7 +40,7 @@ export function viewOf(context: ViewContext, name: string): Namespace {
   const watching: LifecycleContext = {
     ...context.watching,
     open: translatedWatch(context.watching.open, translation),
-    list: (watched) => watchedStateOf(requests.listPage, watched),
+    list: (watched, limit) => watchedStateOf(requests.listPage, watched, limit),
   };
   const view: Namespace = {
     ...requests,

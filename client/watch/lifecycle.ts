@@ -50,6 +50,16 @@ export class Lifecycle {
     return this.#hasStarted;
   }
 
+  /** The limit of each request in a limited start. A request leaves a silent node after a share of it. */
+  get requestLimit(): Pick<RequestOptions, "timeoutMs"> {
+    const limitMs = this.#hasStarted ? Infinity : timeoutMsOf(this.#options, Infinity);
+    return limitMs < Infinity ? { timeoutMs: Math.min(limitMs, this.#context.timeoutMs) } : {};
+  }
+
+  /** Lists the entries of a watch within that limit. */
+  readonly list: WatcherContext["list"] = (watched) =>
+    this.#context.list(watched, this.requestLimit);
+
   /** Records a successful load or write. */
   onSuccess(): void {
     if (!this.#hasStarted) this.#cancelTimer?.();

@@ -48,9 +48,10 @@ export async function stateOf(
 export function watchedStateOf(
   listPage: Kv["listPage"],
   watched: WatchOptions,
+  limit: ReadOptions = {},
 ): Promise<ListedState> {
   const { key, signal } = watched;
   // No other key is between a key and the same key with a zero byte.
   const selection = key === undefined ? watched : { start: key, end: `${key}\0` };
-  return stateOf(listPage, selection, signal === undefined ? {} : { signal });
+  return stateOf(listPage, selection, signal === undefined ? limit : { ...limit, signal });
 }

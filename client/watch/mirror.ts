@@ -185,7 +185,7 @@ export class Mirror<T = Json> implements AsyncDisposable {
     const { random, report } = this.#context;
     const { signal } = this.#scope;
     const node = { hasLeader: false };
-    const context = { ...this.#context, marksRevisions: true, node };
+    const context = { ...this.#context, list: this.#lifecycle.list, marksRevisions: true, node };
     const options = { prefix: this.#source.prefix, initial: true, bookmarks: true, signal };
     for (let attempts = 1; !signal.aborted; attempts++) {
       try {

@@ -2,8 +2,9 @@
 
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { type ConnectedClient, KvError, type MirrorOptions } from "@raftkv/client";
+import { heavy } from "../../support/heavy.ts";
 import { FakeNetwork, TRANSPORTS } from "../fake_network.ts";
-import { storeTest } from "../virtual_store.ts";
+import { storeTest, withStore } from "../virtual_store.ts";
 
 type Open = (kv: ConnectedClient, options?: MirrorOptions) => Promise<unknown>;
 
@@ -33,6 +34,18 @@ for (const [name, open] of Object.entries(CALLS)) {
     await store.pass(5_000);
     assertEquals([requests, timers.size], [[], 0]);
   });
+
+  heavy.test(`a ${name} leaves a silent node within its timeoutMs`, () =>
+    withStore(async (store) => {
+      const program = store.program();
+      let count = 0;
+      program.intercept = (request, send) =>
+        /\/v1\/(?:kv|sessions)/.test(request) && ++count === 1
+          ? store.pass(4_000).then(send)
+          : send();
+      await open(program.kv, { timeoutMs: 3_000 });
+      assertEquals([count > 1, program.errors], [true, []]);
+    }, { joiners: 2 }));
 
   for (const transport of TRANSPORTS) {
     Deno.test(`a ${name} that times out without a leader says so (${transport})`, async () => {

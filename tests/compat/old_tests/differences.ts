@@ -73,15 +73,6 @@ export const DIFFERENCES: readonly Difference[] = [
       "7b6b5809:tests/client/package_test.ts": ["the client is under 133 KB when minified"],
     },
   },
-  {
-    kind: "corrected wrong result",
-    reason: "The message blamed somebody else for a client's own key. The call waits as it did.",
-    tests: {
-      "7b6b5809:tests/client/lease/registration_test.ts": [
-        "the second registration of a key waits for the end of the first",
-      ],
-    },
-  },
 ];
 
 /** Returns the names of the tests of `COMMIT:PATH` that may differ. */
