@@ -87,6 +87,11 @@ export interface CliContext {
     },
   ): Promise<number>;
   /**
+   * Calls back at a SIGQUIT that no program takes, so that the command can give up its lock or key first.
+   * The process then exits with the code of that signal.
+   */
+  onQuit?(stop: () => void): void;
+  /**
    * Runs a program with the same standard streams until it ends, and passes the signals of this
    * process on to it. Without this method, `runProgram` runs it: every request to stop aborts its
    * signal, and withheld variables are empty.

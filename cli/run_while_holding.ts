@@ -51,7 +51,7 @@ export async function runWhileHolding(
   if (hasFlagsAfter(holding.program, context.args)) {
     await output.note("flags after PROGRAM go to raftkv; to pass them on, put -- before PROGRAM");
   }
-  using stop = stopSignal(context);
+  using stop = stopSignal(context, { holdsKey: true });
   const notes = outageNotes(invocation);
   await using client = connectFor(invocation, { isLong: true, onError: notes.onError });
   // The claim waits through any outage. At the start, a wrong address is more likely.

@@ -7,12 +7,13 @@ export interface StopSignal extends Disposable {
   readonly signal: AbortSignal;
 }
 
-/** Listens for requests to stop the program. */
-export function stopSignal(context: CliContext): StopSignal {
+/** Listens for requests to stop the program. For a command that holds a key, SIGQUIT is one too. */
+export function stopSignal(context: CliContext, { holdsKey = false } = {}): StopSignal {
   const controller = new AbortController();
-  const unlisten = context.onStop(() =>
-    controller.abort(new DOMException("The program was asked to stop", "AbortError"))
-  );
+  const stop = () =>
+    controller.abort(new DOMException("The program was asked to stop", "AbortError"));
+  const unlisten = context.onStop(stop);
+  if (holdsKey) context.onQuit?.(stop);
   return { signal: controller.signal, [Symbol.dispose]: unlisten };
 }
 

@@ -37,6 +37,7 @@ export function systemContext(script: string): SystemContext {
       return { stream: file.readable, sizeBytes: (await file.stat()).size };
     },
     onStop: stopperOf({ keepsRunning: ignoresHangup ?? hasNoTerminalStream() }),
+    onQuit: (stop) => supervisor.onQuit(stop),
     runProgram: (program, options) => supervisor.run(program, options),
     superviseProgram: (program, options) =>
       supervisor.supervise(program, options).finally(closeDebuggers()),

@@ -16,6 +16,7 @@ const SIGNALS: readonly Deno.Signal[] = IS_WINDOWS
   : ["SIGHUP", "SIGINT", "SIGQUIT", "SIGTERM", "SIGUSR1", "SIGUSR2", "SIGALRM", "SIGWINCH"];
 
 const EXIT_INTERRUPTED = 130;
+const EXIT_QUIT = 131;
 /** Deno raises a signal again in another thread, which gets this time. */
 const DEATH_MS_MAX = 5_000;
 
@@ -25,6 +26,18 @@ export class Supervisor {
   readonly #listeners: [Deno.Signal, () => void][] = [];
   #onSignal: (signal: Deno.Signal) => void = () => {};
   #wasInterrupted = false;
+  #hasQuit = false;
+
+  /** Implements {@linkcode CliContext.onQuit}. */
+  onQuit(stop: () => void): void {
+    if (IS_WINDOWS || ignoredAtStart()?.includes("SIGQUIT")) return;
+    Deno.addSignalListener("SIGQUIT", () => {
+      // Once a program has started, the signal is for that.
+      if (this.#listeners.length > 0) return;
+      this.#hasQuit = true;
+      stop();
+    });
+  }
 
   /** Implements {@linkcode CliContext.superviseProgram}. */
   async supervise(program: readonly string[], options: Supervision): Promise<number> {
@@ -61,7 +74,7 @@ export class Supervisor {
       Deno.kill(Deno.pid, "SIGINT");
       await new Promise((resolve) => setTimeout(resolve, DEATH_MS_MAX));
     }
-    Deno.exit(code);
+    Deno.exit(this.#hasQuit ? EXIT_QUIT : code);
   }
 
   #listen(): void {

@@ -67,7 +67,7 @@ async function register(
   const check = parseCheck(flags.get("check"));
   const timeoutMs = timeoutMsOf(invocation);
   // It listens to the end, so that a late signal does not prevent the deletion of the key.
-  using stop = stopSignal(context);
+  using stop = stopSignal(context, { holdsKey: true });
   const mustWait = new AbortController();
   await using waiting = connectWaiting(invocation, {
     onAllRefused: () => mustWait.abort(),

@@ -72,6 +72,7 @@ function withSinks(context: CliContext, sinks: Streams["strict"]): CliContext {
     env: (name) => context.env(name),
     openFile: (path) => context.openFile(path),
     onStop: (...given) => context.onStop(...given),
+    onQuit: (...given) => context.onQuit?.(...given),
     runProgram: (...given) => context.runProgram(...given),
     giveUpPermissions: (...given) => context.giveUpPermissions?.(...given),
     spawnNode: (...given) => context.spawnNode(...given),

@@ -154,3 +154,14 @@ test("no signal is lost if the program leaves the group, or no shell may run", (
       assertEquals((await command.ended).code, 0);
     }
   }));
+
+test("without a program, SIGQUIT ends a command only after its key is gone", () =>
+  withNode(async ({ env, kv }) => {
+    for (const line of ["register s/a url", "lock job"]) {
+      const args = ["--default-signal", ...raftkv(`${line} --ttl 600`).slice(0, -1)];
+      await using command = new Program("env", args, { env });
+      await until("the key", () => command.stdout !== "");
+      command.signal("SIGQUIT");
+      assertEquals([(await command.ended).code, await kv.count()], [131, 0]);
+    }
+  }));

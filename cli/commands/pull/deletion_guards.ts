@@ -26,7 +26,7 @@ export function sparedBy(
   const root = resolve(folder);
   const patterns = invocation.flags.all("exclude").filter((each) => each.startsWith(`${root}/`));
   const isNamed = matcherOf(patterns.map((each) => each.slice(root.length)));
-  const paths = credentialPathsOf(invocation);
+  const paths = credentialPathsOf(invocation).concat(invocation.context.env("DENO_CERT") ?? []);
   return (name, found) => isNamed(name) || paths.some((path) => leadsTo(path, found));
 }
 

@@ -92,13 +92,14 @@ Deno.test("a key that is not UTF-8 has no file, since two of them could share on
 
 Deno.test("--delete spares the credentials in use, and what --exclude names by its full path", () =>
   withToken({ read: ["p/"], write: [] }, async ({ env: { RAFTKV_TOKEN = "", ...env }, kv }) => {
-    const spared = { "in/token": RAFTKV_TOKEN, "in/a.local": "1", "in/own/x": "1" };
+    const spared = { "in/token": RAFTKV_TOKEN, "in/ca": "1", "in/a.local": "1", "in/own/x": "1" };
     using site = folderOf({ ...spared, "in/old": "1" });
     const folder = `${site.path}/in`;
     Deno.symlinkSync("in/token", `${site.path}/link`);
     await putAll(kv, { new: "2" });
     const line = `pull p/ ${folder} --delete --exclude ${folder}/*.local --exclude ${folder}/own/`;
-    await raftkv(line.split(" "), { env: { ...env, RAFTKV_TOKEN_FILE: `${site.path}/link` } });
+    const files = { RAFTKV_TOKEN_FILE: `${site.path}/link`, DENO_CERT: `${folder}/ca` };
+    await raftkv(line.split(" "), { env: { ...env, ...files } });
     assertEquals(filesIn(site.path), { ...spared, "link": "->", "in/new": "2" });
   }));
 
