@@ -62,6 +62,11 @@ const ELSEWHERE: readonly (Commands & { readonly by: { file: string; says: strin
     has: "join:",
     by: { file: "tests/server/embed/growth_test.ts", says: "Grow from one node" },
   },
+  ...["connect(", "kv.mirror(", "createStorage(", "isAllowed("].map((has) => ({
+    document: "docs/guides/web-frameworks.md",
+    has,
+    by: { file: "tests/docs/web_guide_test.ts", says: "web-frameworks.md" },
+  })),
   { document: "docs/guides/deno-kv.md", has: " --preload ", by: PRELOAD },
   { document: "docs/guides/deno-kv.md", has: "cat > app.ts", by: MOVED_PROGRAM },
   { document: "docs/guides/deno-kv.md", has: "raftkv import", by: MOVED_PROGRAM },

@@ -16,8 +16,9 @@ const APP = `
   console.log(JSON.stringify({
     isShared: page.kv === route.kv && page.storage === route.storage,
     flags: [await page.flag("dark"), await route.flag("dark")],
-    users: [await route.userOf(await page.logIn("ada")), await route.userOf("guessed")],
+    users: [await route.userOf(await page.logIn("ada")), await route.userOf("..")],
     cached: [await page.cached("a", async () => "1"), await route.cached("a", async () => "2")],
+    other: await page.cached("a?b", async () => "3"),
     allowed: allowed.filter(Boolean).length,
   }));
   await page.kv.close();
@@ -43,11 +44,12 @@ needs("node").test("the module for web frameworks works as printed, in two copie
       flags: [true, true],
       users: ["ada", null],
       cached: ["1", "1"],
+      other: "3",
       allowed: 10,
     });
     const stored = await Array.fromAsync(kv.list({ start: "deno/" }));
     const lasting = stored.filter(({ lease }) => lease === undefined).map(({ key }) => key);
-    assertEquals([stored.length, lasting], [4, ["flags/dark"]]);
+    assertEquals([stored.length, lasting], [5, ["flags/dark"]]);
     await kv.close();
     // A build loads the module without a store.
     await runOrThrow(program, [...flags, "page.mjs"], options);
