@@ -97,8 +97,13 @@ export class Supervisor {
 /** Returns a function that sends signals in their order, except those that the program has got. */
 function relayTo(child: Deno.ChildProcess, witness: Witness) {
   let previous = Promise.resolve();
+  const pending = new Set<Deno.Signal>();
   return (signal: Deno.Signal, prepared?: Promise<void>): void => {
-    previous = Promise.all([witness.sees(signal), prepared, previous]).then(([isForAll]) => {
+    // The kernel merges a pending signal with its repetition too. `deno task` sends each SIGINT twice.
+    if (pending.has(signal)) return;
+    pending.add(signal);
+    const seen = witness.sees(signal).finally(() => pending.delete(signal));
+    previous = Promise.all([seen, prepared, previous]).then(([isForAll]) => {
       if (!isForAll || mayLeadGroup(child)) send(child, signal);
     });
   };
