@@ -1,6 +1,7 @@
-// The types that do not fit an earlier release. A later release has promised each in its present form.
+// The types that do not fit an earlier release. A later release has promised each in its present form,
+// or the type has always told programs not to implement it.
 
-import { FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE } from "../release.ts";
+import { FIRST_RELEASE, SECOND_RELEASE, SEVENTH_RELEASE, THIRD_RELEASE } from "../release.ts";
 
 /** Misfits with one reason. */
 export interface Exception {
@@ -24,6 +25,10 @@ const QUERIES = [
 ];
 
 export const EXCEPTIONS: readonly Exception[] = [{
+  release: SEVENTH_RELEASE,
+  reason: "Its doc comment in that release says that new methods join it. Fakes implement Client.",
+  supply: ["ConnectedClient.namespace"],
+}, {
   release: THIRD_RELEASE,
   reason: NEW_MEMBER,
   supply: [
