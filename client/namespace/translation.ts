@@ -40,6 +40,9 @@ export class Translation {
   /** Translates a request for a key or a range. One that names neither gets the whole namespace. */
   fullRange<Request extends Keys>(request: Request): Request {
     const { key, start, end, prefix = namesKeys(request) ? undefined : "" } = request;
+    if ([prefix, start, end].some((bound) => bound === null)) {
+      throw invalid("invalid_argument", "Cannot select keys: A prefix or a bound is null");
+    }
     return {
       ...request,
       ...key !== undefined && { key: this.fullKey(key) },

@@ -1,7 +1,7 @@
 // How a view relates to the plain client of its store.
 
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
-import { connect, KvError, put, when } from "@raftkv/client";
+import { connect, KvError, put, removeAll, when } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
 import { storeTest } from "../virtual_store.ts";
 
@@ -120,3 +120,14 @@ storeTest(
     await store.until(() => `${[...mirror.state.keys()]}` === "api,old");
   },
 );
+
+Deno.test("a bound that is null by mistake deletes nothing", async () => {
+  await using kv = await open();
+  const shop = kv.namespace("shop");
+  await shop.put("a", 1);
+  for (const field of ["start", "end", "prefix"]) {
+    await assertRejects(() => shop.deleteRange({ [field]: null }), KvError, "null");
+    await assertRejects(() => shop.txn().then(removeAll({ [field]: null })).commit(), KvError);
+  }
+  assertEquals(await shop.count(), 1);
+});
