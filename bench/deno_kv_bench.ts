@@ -1,14 +1,14 @@
 // Deno's own client against three nodes and against one SQLite file, in turns:
 // `deno run -A --unstable-kv bench/deno_kv_bench.ts [ROUNDS]`.
 
-import { openRemote } from "../tests/support/harness/open_deno_kv.ts";
-import { Cluster } from "../tests/support/harness/cluster.ts";
+import { openRemote } from "../tests/support/harness/protocols/open_deno_kv.ts";
+import { Cluster } from "../tests/support/harness/processes/cluster.ts";
 import { DENO_KV_PACKAGE, lockFlagsOf } from "../tests/support/harness/large_package.ts";
 import { Program } from "../tests/support/harness/program.ts";
 import { until } from "../tests/support/harness/until.ts";
 import { TemporaryDirectory } from "../tests/support/harness/temporary_directory.ts";
 import { spreadOf } from "./compare/statistics.ts";
-import { startProxy } from "../tests/support/harness/proxy_process.ts";
+import { startProxy } from "../tests/support/harness/processes/proxy_process.ts";
 import { exitIfHelpIsWanted } from "./help.ts";
 
 exitIfHelpIsWanted(import.meta);

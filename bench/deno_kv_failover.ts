@@ -6,10 +6,10 @@
 
 import { setTimeout } from "node:timers/promises";
 import { openKv } from "@raftkv/denokv";
-import { openRemote } from "../tests/support/harness/open_deno_kv.ts";
-import { startProxy } from "../tests/support/harness/proxy_process.ts";
-import { Cluster } from "../tests/support/harness/cluster.ts";
-import type { ServedNode } from "../tests/support/harness/served_node.ts";
+import { openRemote } from "../tests/support/harness/protocols/open_deno_kv.ts";
+import { startProxy } from "../tests/support/harness/processes/proxy_process.ts";
+import { Cluster } from "../tests/support/harness/processes/cluster.ts";
+import type { ServedNode } from "../tests/support/harness/processes/served_node.ts";
 import { until } from "../tests/support/harness/until.ts";
 import { exitIfHelpIsWanted } from "./help.ts";
 

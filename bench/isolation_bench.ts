@@ -16,7 +16,7 @@
 
 import { parseArgs } from "@std/cli/parse-args";
 import { allowanceWithin, residentBytesMaxOf } from "../server/config/memory_limits.ts";
-import { Cluster } from "../tests/support/harness/cluster.ts";
+import { Cluster } from "../tests/support/harness/processes/cluster.ts";
 import { allLoads } from "./isolation/loads.ts";
 import { sendFor } from "./isolation/senders.ts";
 import { Store } from "./isolation/store.ts";

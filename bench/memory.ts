@@ -5,7 +5,7 @@ import { setTimeout } from "node:timers/promises";
 import { connect, KvError, put } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
 import { allowanceWithin, residentBytesMaxOf } from "@raftkv/server/memory";
-import { Cluster } from "../tests/support/harness/cluster.ts";
+import { Cluster } from "../tests/support/harness/processes/cluster.ts";
 import { burst, overHttp1, overHttp2, overWebSocket } from "./memory_burst.ts";
 import { peakBytesOf } from "./peak_memory.ts";
 import { exitIfHelpIsWanted } from "./help.ts";

@@ -2,7 +2,7 @@
 
 import { once } from "node:events";
 import { setTimeout } from "node:timers/promises";
-import type { Cluster } from "../tests/support/harness/cluster.ts";
+import type { Cluster } from "../tests/support/harness/processes/cluster.ts";
 
 /** A client with one connection. */
 interface Client {

@@ -2,7 +2,7 @@
 // `deno task bench profile`.
 
 import { parseArgs } from "@std/cli/parse-args";
-import { Cluster } from "../tests/support/harness/cluster.ts";
+import { Cluster } from "../tests/support/harness/processes/cluster.ts";
 import { readFlags, usageError } from "../tools/usage_error.ts";
 import { parseInteger } from "../tools/whole_number.ts";
 import { anyOf, callLoop } from "./compare/call_loop.ts";

@@ -2,7 +2,7 @@
 // then with a long backlog: `deno run -A --unstable-kv bench/queue_bench.ts [ROUNDS]`.
 
 import { type DenoKv, openKv } from "@raftkv/denokv";
-import { Cluster } from "../tests/support/harness/cluster.ts";
+import { Cluster } from "../tests/support/harness/processes/cluster.ts";
 import { TemporaryDirectory } from "../tests/support/harness/temporary_directory.ts";
 import { spreadOf } from "./compare/statistics.ts";
 import { exitIfHelpIsWanted } from "./help.ts";

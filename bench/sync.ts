@@ -1,7 +1,7 @@
 // Measures `raftkv sync` of folders of two sizes against three nodes: `deno task bench sync`.
 
 import { writeBundle } from "../tools/bundle/main.ts";
-import { Cluster } from "../tests/support/harness/cluster.ts";
+import { Cluster } from "../tests/support/harness/processes/cluster.ts";
 import { runOrThrow } from "../tools/run.ts";
 import { TemporaryDirectory } from "../tests/support/harness/temporary_directory.ts";
 import { exitIfHelpIsWanted } from "./help.ts";

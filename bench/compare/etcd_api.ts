@@ -4,7 +4,7 @@ import { bytesOf } from "@raftkv/core/codec";
 import { typeOf } from "../../server/etcd/protocol/message_type.ts";
 import { CompareTarget, type Decoded } from "../../server/etcd/protocol/messages.ts";
 import { decode } from "../../server/etcd/protocol/protobuf.ts";
-import { GrpcClient } from "../../tests/support/harness/grpc_client.ts";
+import { GrpcClient } from "../../tests/support/harness/protocols/grpc_client.ts";
 import { anyOf, callLoop, type Calls } from "./call_loop.ts";
 import {
   callOf,

@@ -4,9 +4,9 @@ import {
   EtcdNode,
   type EtcdTls,
   untilEtcdLeader,
-} from "../../tests/support/harness/etcd_cluster.ts";
+} from "../../tests/support/harness/processes/etcd_cluster.ts";
 import { isInstalled } from "../../tests/support/harness/installed.ts";
-import { ProcessCluster } from "../../tests/support/harness/process_cluster.ts";
+import { ProcessCluster } from "../../tests/support/harness/processes/process_cluster.ts";
 import { runOrThrow } from "../../tools/run.ts";
 import { callOf, putAllCall, putCall, rangeCall, send } from "./grpc.ts";
 import { closedLoop, connectionRate, requestOf } from "./h2load.ts";

@@ -7,7 +7,7 @@ import { typeOf } from "../../server/etcd/protocol/message_type.ts";
 import type { Encodable } from "../../server/etcd/protocol/messages.ts";
 import { type MethodName, METHODS } from "../../server/etcd/protocol/methods.ts";
 import { encode, encodeInPieces } from "../../server/etcd/protocol/protobuf.ts";
-import type { GrpcClient } from "../../tests/support/harness/grpc_client.ts";
+import type { GrpcClient } from "../../tests/support/harness/protocols/grpc_client.ts";
 import type { Pairs } from "./system.ts";
 
 /** A call of etcd's API. */

@@ -3,9 +3,9 @@
 
 import { V8_FLAGS } from "../../cli/program.ts";
 import { writeBundle } from "../../tools/bundle/main.ts";
-import type { Place } from "../../tests/support/harness/network.ts";
-import { NodeProcess } from "../../tests/support/harness/node_process.ts";
-import { ProcessCluster } from "../../tests/support/harness/process_cluster.ts";
+import type { Place } from "../../tests/support/harness/processes/network.ts";
+import { NodeProcess } from "../../tests/support/harness/processes/node_process.ts";
+import { ProcessCluster } from "../../tests/support/harness/processes/process_cluster.ts";
 import { runOrThrow } from "../../tools/run.ts";
 import { until } from "../../tests/support/harness/until.ts";
 import { closedLoop, connectionRate, type RepeatedRequest } from "./h2load.ts";

@@ -5,9 +5,9 @@
 // Its guarantees are weaker than those of the other systems. WAIT does not make it strongly consistent
 // (https://redis.io/docs/latest/commands/wait/), and a primary reads without a check that it still is one.
 
-import type { Place } from "../../tests/support/harness/network.ts";
-import { NodeProcess } from "../../tests/support/harness/node_process.ts";
-import { ProcessCluster } from "../../tests/support/harness/process_cluster.ts";
+import type { Place } from "../../tests/support/harness/processes/network.ts";
+import { NodeProcess } from "../../tests/support/harness/processes/node_process.ts";
+import { ProcessCluster } from "../../tests/support/harness/processes/process_cluster.ts";
 import { Program } from "../../tests/support/harness/program.ts";
 import { until } from "../../tests/support/harness/until.ts";
 import type { Load, LoadResult } from "./load.ts";

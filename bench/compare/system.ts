@@ -1,6 +1,6 @@
 // A system to compare: a cluster of three processes on this machine.
 
-import type { NodeProcess } from "../../tests/support/harness/node_process.ts";
+import type { NodeProcess } from "../../tests/support/harness/processes/node_process.ts";
 import type { Load, LoadResult } from "./load.ts";
 import { spreadOf } from "./statistics.ts";
 

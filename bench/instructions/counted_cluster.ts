@@ -1,10 +1,10 @@
 // A cluster with TLS and tokens, of which one node runs under callgrind.
 
-import { electionTimeout } from "../../tests/support/harness/cluster.ts";
+import { electionTimeout } from "../../tests/support/harness/processes/cluster.ts";
 import { InProcessCluster } from "../../tests/support/harness/in_process_cluster.ts";
-import type { Place } from "../../tests/support/harness/network.ts";
-import { NodeProcess } from "../../tests/support/harness/node_process.ts";
-import { ProcessCluster } from "../../tests/support/harness/process_cluster.ts";
+import type { Place } from "../../tests/support/harness/processes/network.ts";
+import { NodeProcess } from "../../tests/support/harness/processes/node_process.ts";
+import { ProcessCluster } from "../../tests/support/harness/processes/process_cluster.ts";
 import type { Program } from "../../tests/support/harness/program.ts";
 import { until } from "../../tests/support/harness/until.ts";
 import { runOrThrow } from "../../tools/run.ts";

@@ -5,7 +5,7 @@ import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { putAllCall, putCall, rangeCall, send } from "../../bench/compare/grpc.ts";
 import { ask, exchangeOf, RespClient, setCommand, waitCommand } from "../../bench/compare/resp.ts";
-import { GrpcClient } from "../support/harness/grpc_client.ts";
+import { GrpcClient } from "../support/harness/protocols/grpc_client.ts";
 
 Deno.test("A call of etcd is a framed message of protocol buffers", () => {
   const put = [0x0a, 1, 0x6b, 0x12, 2, 0x76, 0x76];

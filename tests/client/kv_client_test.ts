@@ -9,8 +9,8 @@ import {
   under,
   when,
 } from "@raftkv/client";
-import { FakeCluster } from "./fake_cluster.ts";
-import { VirtualTime } from "./virtual_time.ts";
+import { FakeCluster } from "../support/client/fake_cluster.ts";
+import { VirtualTime } from "../support/client/virtual_time.ts";
 
 /** Runs a test with real sockets. */
 async function served(work: (cluster: FakeCluster) => Promise<void>): Promise<void> {

@@ -3,8 +3,8 @@
 import { assertEquals } from "@std/assert";
 import { connect, type Fetch } from "@raftkv/client";
 import { pcg32 } from "../../core/random.ts";
-import { failure } from "./fake_cluster.ts";
-import { VirtualTime } from "./virtual_time.ts";
+import { failure } from "../support/client/fake_cluster.ts";
+import { VirtualTime } from "../support/client/virtual_time.ts";
 import { slow } from "../support/needs.ts";
 
 /** Returns a store of one key, which serves one request at a time and takes 2 ms for each. */

@@ -3,7 +3,7 @@
 import { assertGreater } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { parseCommandLine } from "../cli/parse.ts";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { assertRunsAsNoted, readNotedCommands } from "./noted_commands.ts";
 import { FOURTH_RELEASE, isBefore, promisedBy, RELEASES } from "./release.ts";
 import { heavy } from "../support/heavy.ts";

@@ -8,7 +8,7 @@
 import { fileURLToPath } from "node:url";
 import { assertEquals, assertGreater, assertMatch } from "@std/assert";
 import { connect, type Kv } from "@raftkv/client";
-import { ServedNode } from "../support/harness/served_node.ts";
+import { ServedNode } from "../support/harness/processes/served_node.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";
 import { until } from "../support/harness/until.ts";

@@ -2,7 +2,7 @@
 // and its response, as recorded by `deno task record responses`.
 
 import { assertGreater } from "@std/assert";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { assertAsNoted, readNoted } from "./noted.ts";
 import { promisedBy, RELEASES } from "./release.ts";
 import { heavy } from "../support/heavy.ts";

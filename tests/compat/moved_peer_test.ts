@@ -1,9 +1,9 @@
 // A node that is upgraded and gets a new address in the same restart.
 
 import { assertEquals } from "@std/assert";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { Ports } from "../support/harness/ports.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 import { FIRST_RELEASE, historyOf, withRelease } from "./release.ts";
 import { needs } from "../support/needs.ts";

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { assert, assertMatch } from "@std/assert";
 import { historyOf, withRelease } from "./release.ts";
 import { needs } from "../support/needs.ts";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { runOrThrow } from "../../tools/run.ts";
 
 const CONFIG = fileURLToPath(new URL("../../deno.json", import.meta.url));

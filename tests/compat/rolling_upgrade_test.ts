@@ -3,13 +3,13 @@
 import { assertEquals, assertGreater, assertLessOrEqual, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { contentsOf } from "../process/contents.ts";
-import { MAIN, type ServedNode } from "../support/harness/served_node.ts";
+import { MAIN, type ServedNode } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 import { clusterVersionOf, FIRST_RELEASE, historyOf, RELEASES, withRelease } from "./release.ts";
 import { Writers } from "./writers.ts";
-import { openRemote } from "../support/harness/open_deno_kv.ts";
+import { openRemote } from "../support/harness/protocols/open_deno_kv.ts";
 import { needs } from "../support/needs.ts";
 
 const SMALL_LOG = ["--snapshot-log-bytes-min", "30000"];

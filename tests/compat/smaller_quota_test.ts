@@ -2,8 +2,8 @@
 
 import { assertEquals, assertGreater, assertLess, assertStringIncludes } from "@std/assert";
 import { findingsOf } from "@raftkv/core/api/findings";
-import { Cluster } from "../support/harness/cluster.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 import { raftkv } from "../process/raftkv.ts";
 import { needs } from "../support/needs.ts";

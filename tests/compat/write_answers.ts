@@ -3,7 +3,7 @@
 // make a test pass.
 
 import { assertEquals } from "@std/assert";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { commandLinesFor } from "./command_lines.ts";
 import { note } from "./noted.ts";
 import { noteCommand } from "./noted_commands.ts";

@@ -11,7 +11,7 @@ import { existsSync } from "node:fs";
 import { assertEquals } from "@std/assert";
 import type { openKv } from "@raftkv/denokv";
 import { Program } from "../support/harness/program.ts";
-import { ServedNode } from "../support/harness/served_node.ts";
+import { ServedNode } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 import { GOLDEN_PORTS, pack, packFile } from "./golden_set.ts";
 import { ask, note, type Question } from "./noted.ts";

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { PendingMap } from "@raftkv/core";
 import fc from "fast-check";
-import { HEAP_MEASURING_FLAGS } from "../support/heap.ts";
+import { HEAP_MEASURING_FLAGS } from "../support/probes/heap.ts";
 import { runOrThrow } from "../../tools/run.ts";
 
 Deno.test("a map of pending entries has what the language's own has, in the order of keys", () => {

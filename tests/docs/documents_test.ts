@@ -14,7 +14,7 @@ import { needs } from "../support/needs.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 const TREE = readTree(ROOT);
-// tests/client/examples_test.ts runs the examples of the client's methods.
+// tests/client/package/examples_test.ts runs the examples of the client's methods.
 const BLOCKS = blocksOf(TREE).filter((each) =>
   !each.document.startsWith("client/") || !isFragment(each)
 );

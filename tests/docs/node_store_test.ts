@@ -4,7 +4,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { runOrThrow } from "../../tools/run.ts";
 import { CHECKOUT, readBlocks } from "../support/harness/checkout.ts";
 import { Program } from "../support/harness/program.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { until } from "../support/harness/until.ts";
 import { needs } from "../support/needs.ts";

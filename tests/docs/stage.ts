@@ -3,10 +3,10 @@
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { connect, type Kv } from "@raftkv/client";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { Program, type ProgramOptions } from "../support/harness/program.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 import { prepare } from "./prepare.ts";
 import type { Runner } from "./runners.ts";

@@ -1,7 +1,7 @@
 // The faults that a round injects.
 
 import { setTimeout as delay } from "node:timers/promises";
-import type { ServedNode } from "../support/harness/served_node.ts";
+import type { ServedNode } from "../support/harness/processes/served_node.ts";
 import type { Draw } from "../../sim/nodes/workloads/draw.ts";
 import type { EnduranceCluster } from "./site/endurance_cluster.ts";
 

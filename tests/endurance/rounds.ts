@@ -15,7 +15,7 @@ import {
   type Workload,
 } from "../../sim/nodes/workloads/workload.ts";
 import { WORKLOADS } from "../../sim/nodes/workloads/workloads.ts";
-import type { ServedNode } from "../support/harness/served_node.ts";
+import type { ServedNode } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 import { realUser, TRANSPORTS } from "../process/real_user.ts";
 import { within } from "./deadline.ts";

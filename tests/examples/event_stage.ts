@@ -4,7 +4,7 @@ import { assertEquals } from "@std/assert";
 import { connect, type Kv, put, remove } from "@raftkv/client";
 import { raftkv } from "../cli/fake_surroundings.ts";
 import { CHECKOUT } from "../support/harness/checkout.ts";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { Program } from "../support/harness/program.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";

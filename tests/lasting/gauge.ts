@@ -3,7 +3,7 @@
 
 import { renameSync, writeFileSync } from "node:fs";
 import process from "node:process";
-import { heapDataBytes } from "../support/heap.ts";
+import { heapDataBytes } from "../support/probes/heap.ts";
 
 declare const gc: () => void;
 

@@ -6,7 +6,7 @@ import { COUNTERS } from "../../sim/nodes/workloads/counters.ts";
 import { Draw } from "../../sim/nodes/workloads/draw.ts";
 import { UPDATES } from "../../sim/nodes/workloads/updates.ts";
 import type { User } from "../../sim/nodes/workloads/user.ts";
-import { GrpcClient } from "../support/harness/grpc_client.ts";
+import { GrpcClient } from "../support/harness/protocols/grpc_client.ts";
 import { until } from "../support/harness/until.ts";
 import { realUser } from "../process/real_user.ts";
 import { PROXY } from "./clients.ts";

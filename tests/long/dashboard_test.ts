@@ -3,7 +3,7 @@
 import { grouped } from "../../web/dashboard/format.ts";
 import { fill } from "../web/dashboard/scene.ts";
 import { BrowserPage } from "../process/browser_page.ts";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { needs } from "../support/needs.ts";
 
 for (const keys of [100_000, 1_000_000]) {

@@ -1,10 +1,10 @@
 // Programs behind `raftkv proxy`, with many faults and many watches.
 
 import { assertEquals } from "@std/assert";
-import { openRemote } from "../support/harness/open_deno_kv.ts";
+import { openRemote } from "../support/harness/protocols/open_deno_kv.ts";
 import { bankThrough } from "../cli/commands/proxy/proxy_bank.ts";
-import { startProxy } from "../support/harness/proxy_process.ts";
-import { Cluster } from "../support/harness/cluster.ts";
+import { startProxy } from "../support/harness/processes/proxy_process.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { until } from "../support/harness/until.ts";
 

@@ -2,8 +2,8 @@
 
 import { compareDatabases } from "../server/kv_connect/differential.ts";
 import { failOver } from "../server/kv_connect/failovers.ts";
-import { openRemote } from "../support/harness/open_deno_kv.ts";
-import { Cluster } from "../support/harness/cluster.ts";
+import { openRemote } from "../support/harness/protocols/open_deno_kv.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 
 Deno.test("transfers and counters count once through 45 ends of leaders", () =>
   failOver({ rounds: 15 }));

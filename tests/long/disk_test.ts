@@ -1,7 +1,7 @@
 // The size of a data directory under many large writes.
 
 import { assertEquals, assertGreater } from "@std/assert";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { until } from "../support/harness/until.ts";
 
 Deno.test("a node's disk holds a few snapshots and segments, however much was written", async () => {

@@ -1,7 +1,7 @@
 // The time from opening the playground to its first picture.
 
 import { BrowserPage } from "../process/browser_page.ts";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { needs } from "../support/needs.ts";
 
 needs("chromium").test(

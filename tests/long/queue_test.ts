@@ -6,7 +6,7 @@ import { openKv } from "@raftkv/denokv";
 import { failedPage, listQueues } from "@raftkv/denokv/queues/internal";
 import { queueStoreOf } from "../../cli/commands/queue/store.ts";
 import { withNode } from "../cli/in_process_node.ts";
-import { drain, failAll, listen } from "../support/failed_messages.ts";
+import { drain, failAll, listen } from "../support/client/failed_messages.ts";
 
 const MESSAGES = 100_000;
 

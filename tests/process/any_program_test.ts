@@ -4,7 +4,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { withNode, withToken } from "../cli/in_process_node.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { Program } from "../support/harness/program.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { until } from "../support/harness/until.ts";
 import { needs } from "../support/needs.ts";

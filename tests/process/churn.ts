@@ -2,8 +2,8 @@
 
 import { assert } from "@std/assert";
 import type { MembersAnswer, MembersBody } from "@raftkv/client";
-import type { Cluster } from "../support/harness/cluster.ts";
-import type { ServedNode } from "../support/harness/served_node.ts";
+import type { Cluster } from "../support/harness/processes/cluster.ts";
+import type { ServedNode } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 
 /** Kinds of membership changes. */

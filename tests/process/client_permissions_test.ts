@@ -1,7 +1,7 @@
 // Clients in Deno programs that have few permissions.
 
 import { assertEquals } from "@std/assert";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { CHECKOUT } from "../support/harness/checkout.ts";
 import { runOrThrow } from "../../tools/run.ts";
 import { InProcessCluster } from "../support/harness/in_process_cluster.ts";

@@ -10,9 +10,9 @@ import {
 import { describeStatus } from "../../cli/commands/status.ts";
 import { styleOf } from "../../cli/terminal/style.ts";
 import { FakeSink } from "../cli/fake_surroundings.ts";
-import { openRemote } from "../support/harness/open_deno_kv.ts";
-import { Cluster } from "../support/harness/cluster.ts";
-import type { ServedNode } from "../support/harness/served_node.ts";
+import { openRemote } from "../support/harness/protocols/open_deno_kv.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
+import type { ServedNode } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 import { slow } from "../support/needs.ts";
 

@@ -6,7 +6,7 @@ import { readBlocks } from "../support/harness/checkout.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { Program } from "../support/harness/program.ts";
 import { runOrThrow } from "../../tools/run.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { until } from "../support/harness/until.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";

@@ -1,7 +1,7 @@
 // All keys and records of a node.
 
 import type { KeyValueJson } from "@raftkv/client";
-import type { ServedNode } from "../support/harness/served_node.ts";
+import type { ServedNode } from "../support/harness/processes/served_node.ts";
 
 /** Options for reading. */
 export interface ContentsOptions {

@@ -3,7 +3,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Program } from "../support/harness/program.ts";
 import { run } from "../../tools/run.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { until } from "../support/harness/until.ts";
 import { NETWORK_NAMESPACES } from "../deploy/namespaces.ts";

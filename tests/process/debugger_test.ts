@@ -4,7 +4,7 @@ import { assertEquals } from "@std/assert";
 import { nodeInvocation } from "../../cli/program.ts";
 import { Program } from "../support/harness/program.ts";
 import { runOrThrow } from "../../tools/run.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 import { NETWORK_NAMESPACES } from "../deploy/namespaces.ts";
 import { needs } from "../support/needs.ts";

@@ -1,6 +1,6 @@
 // Corruption on a disk while its node is down.
 
-import { writtenBytesOf } from "../support/written_bytes.ts";
+import { writtenBytesOf } from "../support/probes/written_bytes.ts";
 
 /** A byte that was changed. */
 export interface FlippedByte {

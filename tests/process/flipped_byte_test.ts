@@ -2,7 +2,7 @@
 // lost entries from its peers.
 
 import { assert, assertEquals } from "@std/assert";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { flipByteIn } from "./flipped_byte.ts";
 import { Load } from "./load.ts";
 import { slow } from "../support/needs.ts";

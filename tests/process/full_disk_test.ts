@@ -4,7 +4,7 @@ import { assert, assertEquals } from "@std/assert";
 import { connect, KvError } from "@raftkv/client";
 import { facility, mountSmallDisk } from "../storage/real_disk/facilities.ts";
 import { Ports } from "../support/harness/ports.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { Program } from "../support/harness/program.ts";
 import { until } from "../support/harness/until.ts";
 import { needs } from "../support/needs.ts";

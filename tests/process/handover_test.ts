@@ -1,8 +1,8 @@
 // A leader that is asked to stop while clients write.
 
 import { assertEquals } from "@std/assert";
-import { Cluster } from "../support/harness/cluster.ts";
-import type { ServedNode } from "../support/harness/served_node.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
+import type { ServedNode } from "../support/harness/processes/served_node.ts";
 import { Load } from "./load.ts";
 import { slow } from "../support/needs.ts";
 import { heavy } from "../support/heavy.ts";

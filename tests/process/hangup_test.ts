@@ -6,7 +6,7 @@ import { CHECKOUT } from "../support/harness/checkout.ts";
 import { Shell } from "../support/harness/install/shell.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { Program } from "../support/harness/program.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { until } from "../support/harness/until.ts";
 import { LINUX, needs } from "../support/needs.ts";

@@ -8,11 +8,11 @@ import { failedPage } from "@raftkv/denokv/queues/internal";
 import { queueStoreOf } from "../../cli/commands/queue/store.ts";
 import { examplesOf } from "../../cli/command.ts";
 import { loadCommands } from "../../cli/commands.ts";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { Program } from "../support/harness/program.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
-import { drain, failAll } from "../support/failed_messages.ts";
+import { drain, failAll } from "../support/client/failed_messages.ts";
 import { needs } from "../support/needs.ts";
 
 const COMMANDS = await loadCommands();

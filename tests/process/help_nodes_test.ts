@@ -4,10 +4,10 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { examplesOf } from "../../cli/command.ts";
 import { loadCommands } from "../../cli/commands.ts";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { Program } from "../support/harness/program.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 import { needs } from "../support/needs.ts";
 

@@ -1,7 +1,7 @@
 // An import of real data: every package of this machine and its version.
 
 import { assert, assertEquals } from "@std/assert";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { runOrThrow } from "../../tools/run.ts";
 import { raftkv } from "./raftkv.ts";
 import { needs } from "../support/needs.ts";

@@ -3,10 +3,10 @@
 
 import { assertEquals } from "@std/assert";
 import { changeMembers, CHURN_KINDS, type ChurnKind } from "./churn.ts";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { flipByteIn, type FlippedByte } from "./flipped_byte.ts";
 import { Load } from "./load.ts";
-import type { ServedNode } from "../support/harness/served_node.ts";
+import type { ServedNode } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 
 /** Options of the rounds. */

@@ -4,7 +4,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { nodeInvocation } from "../../cli/program.ts";
 import { run } from "../../tools/run.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { needs } from "../support/needs.ts";
 import { NETWORK_NAMESPACES } from "../deploy/namespaces.ts";
 

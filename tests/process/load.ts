@@ -7,7 +7,7 @@ import { contentsOf, Ledger } from "../../sim/nodes/workloads/checkers/ledger.ts
 import { Draw } from "../../sim/nodes/workloads/draw.ts";
 import { Numbers } from "../../sim/nodes/workloads/numbers.ts";
 import type { User } from "../../sim/nodes/workloads/user.ts";
-import type { ServedNode } from "../support/harness/served_node.ts";
+import type { ServedNode } from "../support/harness/processes/served_node.ts";
 import { realUser } from "./real_user.ts";
 
 /** Amount and keys of the writes. */

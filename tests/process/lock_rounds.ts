@@ -5,7 +5,7 @@ import { allEnded, isExpected } from "../../sim/nodes/workloads/checkers/failure
 import { Draw } from "../../sim/nodes/workloads/draw.ts";
 import { LockedCounter } from "../../sim/nodes/workloads/locks.ts";
 import type { User } from "../../sim/nodes/workloads/user.ts";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { until } from "../support/harness/until.ts";
 import { realUser } from "./real_user.ts";
 

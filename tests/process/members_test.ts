@@ -3,7 +3,7 @@
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { remove, replace, untilVotes } from "./churn.ts";
-import { Cluster, electionTimeout } from "../support/harness/cluster.ts";
+import { Cluster, electionTimeout } from "../support/harness/processes/cluster.ts";
 import { Load } from "./load.ts";
 import { curl, wordsOf } from "./prompt.ts";
 import { raftkv } from "./raftkv.ts";

@@ -3,8 +3,8 @@
 
 import { assertEquals } from "@std/assert";
 import type { FailureBody } from "@raftkv/core/api";
-import { Cluster } from "../support/harness/cluster.ts";
-import type { ServedNode } from "../support/harness/served_node.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
+import type { ServedNode } from "../support/harness/processes/served_node.ts";
 import { slow } from "../support/needs.ts";
 
 const TIMEOUT_MS = 400;

@@ -3,10 +3,10 @@
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { curl, wordsOf } from "./prompt.ts";
 import { raftkv } from "./raftkv.ts";
-import type { ServedNode } from "../support/harness/served_node.ts";
+import type { ServedNode } from "../support/harness/processes/served_node.ts";
 import { needs } from "../support/needs.ts";
 import { heavy } from "../support/heavy.ts";
 

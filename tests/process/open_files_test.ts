@@ -2,10 +2,10 @@
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { nodeInvocation } from "../../cli/program.ts";
-import { rawConnect } from "../support/harness/raw_http.ts";
+import { rawConnect } from "../support/harness/protocols/raw_http.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { Program } from "../support/harness/program.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 import { needs } from "../support/needs.ts";
 

@@ -4,7 +4,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { fileURLToPath } from "node:url";
 import { Ports } from "../support/harness/ports.ts";
 import { Program } from "../support/harness/program.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { withNode } from "../cli/in_process_node.ts";
 import { LINUX, needs, slow } from "../support/needs.ts";

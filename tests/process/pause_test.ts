@@ -1,7 +1,7 @@
 // A leader that is paused and resumes in the belief that it still leads.
 
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { Load } from "./load.ts";
 import { until } from "../support/harness/until.ts";
 import { slow } from "../support/needs.ts";

@@ -3,7 +3,7 @@
 import { assert } from "@std/assert";
 import { Ports } from "../support/harness/ports.ts";
 import { Program } from "../support/harness/program.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { task } from "./raftkv.ts";
 import { signalTo } from "./signal.ts";
 import { until } from "../support/harness/until.ts";

@@ -5,7 +5,7 @@ import { nodeInvocation } from "../../cli/program.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { Program } from "../support/harness/program.ts";
 import { task } from "./raftkv.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { until } from "../support/harness/until.ts";
 import { heavy } from "../support/heavy.ts";

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { KvError } from "@raftkv/client";
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { raftkv } from "./raftkv.ts";
 import { until } from "../support/harness/until.ts";
 import { slow } from "../support/needs.ts";

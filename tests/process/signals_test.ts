@@ -6,7 +6,7 @@ import { runOrThrow } from "../../tools/run.ts";
 import { withNode } from "../cli/in_process_node.ts";
 import { CHECKOUT } from "../support/harness/checkout.ts";
 import { Program } from "../support/harness/program.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { until } from "../support/harness/until.ts";
 import { buildCli } from "../../tools/npm/cli.ts";

@@ -1,6 +1,6 @@
 // A follower whose next entries the others have compacted.
 
-import { Cluster } from "../support/harness/cluster.ts";
+import { Cluster } from "../support/harness/processes/cluster.ts";
 import { Load } from "./load.ts";
 import { until } from "../support/harness/until.ts";
 import { slow } from "../support/needs.ts";

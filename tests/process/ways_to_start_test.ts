@@ -7,7 +7,7 @@ import { nodePermissions } from "../../cli/program.ts";
 import { INSTALLED_PERMISSIONS } from "../../tools/compile/missing_runtime.ts";
 import { Ports } from "../support/harness/ports.ts";
 import { Program } from "../support/harness/program.ts";
-import { MAIN } from "../support/harness/served_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { until } from "../support/harness/until.ts";
 import { succeeds } from "../storage/real_disk/facilities.ts";

@@ -1,7 +1,7 @@
 // Faults of Deno's timers and event loop.
 
 import { setImmediate } from "node:timers/promises";
-import { rawConnect } from "../support/harness/raw_http.ts";
+import { rawConnect } from "../support/harness/protocols/raw_http.ts";
 import { assertFault, LOOPBACK, resultOfScript } from "./fault.ts";
 
 Deno.test("setTimeout drops the fraction of a delay", async () => {

@@ -1,7 +1,7 @@
 // Faults of Deno's `fetch`.
 
 import { assertEquals } from "@std/assert";
-import { writeAll } from "../support/harness/raw_http.ts";
+import { writeAll } from "../support/harness/protocols/raw_http.ts";
 import { assertFault, LOOPBACK, resultOfScript } from "./fault.ts";
 
 const NO_CONTENT = new TextEncoder().encode("HTTP/1.1 204 No Content\r\n\r\n");

@@ -1,7 +1,7 @@
 // Faults of Deno's servers and WebSockets.
 
 import { assert, assertEquals } from "@std/assert";
-import { rawConnect, writeAll } from "../support/harness/raw_http.ts";
+import { rawConnect, writeAll } from "../support/harness/protocols/raw_http.ts";
 import { LINUX, needs } from "../support/needs.ts";
 import { assertFault, LOOPBACK, notingNames, resultOfScript, runScript, throws } from "./fault.ts";
 

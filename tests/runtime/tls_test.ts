@@ -19,7 +19,7 @@ import { p521 } from "@noble/curves/nist.js";
 import { sha256, sha512 } from "@noble/hashes/sha2.js";
 import { tagged, utf8 } from "../../cli/commands/certs/der.ts";
 import { createAuthority, issue } from "../../cli/commands/certs/x509.ts";
-import { rawConnect } from "../support/harness/raw_http.ts";
+import { rawConnect } from "../support/harness/protocols/raw_http.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { until } from "../support/harness/until.ts";
 import { peerChainOf } from "../../transport/tls/peer_chain.ts";

@@ -7,7 +7,7 @@ import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { until } from "../support/harness/until.ts";
 import { takeAllWindows } from "./flow/take_windows.ts";
 import { ManualClock } from "../support/host.ts";
-import { spendBudget } from "../support/spent_budget.ts";
+import { spendBudget } from "../support/probes/spent_budget.ts";
 import { appUnderTest } from "./app_under_test.ts";
 import { connect, resultOf } from "./ws_client.ts";
 import { systemHost } from "../../server/host/system_host.ts";

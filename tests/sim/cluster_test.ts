@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import type { BatchId, NodeId, PersistBatch, Term } from "@raftkv/core/raft";
 import type { RequestId } from "@raftkv/core/replica";
 import { Cluster, type ClusterOptions } from "@raftkv/sim";
-import { JournalMachine, line } from "../support/journal_machine.ts";
+import { JournalMachine, line } from "../support/core/journal_machine.ts";
 import { entries } from "../support/harness/raft_messages.ts";
 import { heavy } from "../support/heavy.ts";
 

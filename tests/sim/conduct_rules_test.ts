@@ -2,7 +2,7 @@
 
 import type { BatchId, Envelope, Member, NodeId } from "@raftkv/core/raft";
 import { DEFAULT_FLOW_CONTROL, DEFAULT_TIMING } from "@raftkv/core/raft";
-import { refuses, Scene } from "../support/impostors.ts";
+import { refuses, Scene } from "../support/sim/impostors.ts";
 import {
   accepted,
   append,

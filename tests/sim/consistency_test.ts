@@ -6,7 +6,7 @@ import { type CommandResult, KvStateMachine } from "@raftkv/core/kv";
 import { DEFAULT_TIMING, type NodeId } from "@raftkv/core/raft";
 import { Cluster } from "@raftkv/sim";
 import type { Consistency } from "../../server/service/response_info.ts";
-import { SimulatedReads } from "../support/simulated_reads.ts";
+import { SimulatedReads } from "../support/sim/simulated_reads.ts";
 
 /** A cluster that is led, and its reads. */
 class Stage {

@@ -4,7 +4,7 @@ import { assert, assertEquals, assertInstanceOf, assertThrows } from "@std/asser
 import { InvariantViolation } from "@raftkv/core";
 import { LogSetBackError, type NodeId } from "@raftkv/core/raft";
 import { Cluster, FAULT_CLASSES, KV, planOf, runSeed } from "@raftkv/sim";
-import { JournalMachine, line } from "../support/journal_machine.ts";
+import { JournalMachine, line } from "../support/core/journal_machine.ts";
 import { slow } from "../support/needs.ts";
 
 function cluster(): Cluster<number> {

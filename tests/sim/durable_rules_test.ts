@@ -1,7 +1,7 @@
 // The rule on what may be promised of the disk (I19): it is broken once in each way.
 
 import type { LogIndex } from "@raftkv/core/raft";
-import { refuses } from "../support/impostors.ts";
+import { refuses } from "../support/sim/impostors.ts";
 import { accepted, chunkAnswer, voteRequest } from "../support/harness/raft_messages.ts";
 
 refuses("an acknowledgement of what is not durable", "I19 durable before promised", (scene) => {

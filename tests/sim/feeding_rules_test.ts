@@ -3,7 +3,7 @@
 
 import type { LogIndex, Message } from "@raftkv/core/raft";
 import { configurationOf, DEFAULT_TIMING } from "@raftkv/core/raft";
-import { type Impostor, refuses, Scene } from "../support/impostors.ts";
+import { type Impostor, refuses, Scene } from "../support/sim/impostors.ts";
 import {
   accepted,
   append,

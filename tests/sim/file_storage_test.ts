@@ -13,7 +13,7 @@ import {
 import { Cluster, EventQueue, FileStorage, SimulatedDisk } from "@raftkv/sim";
 import type { File } from "@raftkv/storage";
 import { type MemoryVfs, yieldToEventLoop } from "@raftkv/storage/memory";
-import { JournalMachine, line } from "../support/journal_machine.ts";
+import { JournalMachine, line } from "../support/core/journal_machine.ts";
 import { entries } from "../support/harness/raft_messages.ts";
 
 /** From its call on, no file of the disk is synced any more, without an error. */

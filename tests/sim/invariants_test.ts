@@ -5,7 +5,7 @@ import {
   type NodeId,
   type Term,
 } from "@raftkv/core/raft";
-import { type Impostor, refuses, Scene } from "../support/impostors.ts";
+import { type Impostor, refuses, Scene } from "../support/sim/impostors.ts";
 import {
   accepted,
   configurationEntry,

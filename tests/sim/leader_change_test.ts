@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { ADAPTIVE_TIMING, DEFERRING_FLOW_CONTROL, type NodeId } from "@raftkv/core/raft";
 import { Cluster } from "@raftkv/sim";
 import { APPLIED_VERSION } from "../../core/versions.ts";
-import { JournalMachine, line } from "../support/journal_machine.ts";
+import { JournalMachine, line } from "../support/core/journal_machine.ts";
 import { heavy } from "../support/heavy.ts";
 
 type Fault = (cluster: Cluster<number>, leader: NodeId) => void;

@@ -6,7 +6,7 @@ import { assert } from "@std/assert";
 import { pcg32, type Random } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";
 import { Cluster } from "@raftkv/sim";
-import { JournalMachine, line } from "../support/journal_machine.ts";
+import { JournalMachine, line } from "../support/core/journal_machine.ts";
 import { heavy } from "../support/heavy.ts";
 
 /** Clocks do not run apart here, so that a lease lasts to the last millisecond. */

@@ -2,8 +2,8 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { planOf, runSeed, type SeedReport, shrinkRun, type WorkloadKind } from "@raftkv/sim";
-import { JournalMachine } from "../support/journal_machine.ts";
-import { JOURNAL } from "../support/journal_workload.ts";
+import { JournalMachine } from "../support/core/journal_machine.ts";
+import { JOURNAL } from "../support/sim/journal_workload.ts";
 import { slow } from "../support/needs.ts";
 
 /** A journal that forgets its fifth line: a broken promise for the clients to notice. */

@@ -5,7 +5,7 @@ import { assert, assertEquals } from "@std/assert";
 import type { LogIndex, NodeId } from "@raftkv/core/raft";
 import { isCorrupt } from "@raftkv/core/raft";
 import { CALM_NETWORK, Cluster, type ClusterOptions } from "@raftkv/sim";
-import { JournalMachine, line } from "../support/journal_machine.ts";
+import { JournalMachine, line } from "../support/core/journal_machine.ts";
 import { heavy } from "../support/heavy.ts";
 
 const WRITES = 12;

@@ -2,7 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import { slow } from "../support/needs.ts";
-import { runSeeds } from "../support/run_seeds.ts";
+import { runSeeds } from "../support/sim/run_seeds.ts";
 import { heavy } from "../support/heavy.ts";
 
 heavy.test("no invariant is broken in seeds 1 to 10", async () => {

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { ADAPTIVE_TIMING, DEFERRING_FLOW_CONTROL } from "@raftkv/core/raft";
 import { Cluster } from "@raftkv/sim";
-import { JournalMachine, line } from "../support/journal_machine.ts";
+import { JournalMachine, line } from "../support/core/journal_machine.ts";
 import { heavy } from "../support/heavy.ts";
 
 /** A cluster with the timing of a server, whose leader has just committed some writes in a row. */

@@ -3,7 +3,7 @@ import { type CommandResult, encodeCommand, keyFromBytes, KvStateMachine } from 
 import type { RequestId } from "@raftkv/core/replica";
 import { CALM_NETWORK, Cluster } from "@raftkv/sim";
 import type { ConsistentReads } from "../../server/service/requests/consistent_reads.ts";
-import { SimulatedReads } from "../support/simulated_reads.ts";
+import { SimulatedReads } from "../support/sim/simulated_reads.ts";
 import { slow } from "../support/needs.ts";
 
 const SEEDS = 12;

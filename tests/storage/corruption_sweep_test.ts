@@ -16,7 +16,7 @@ import {
   type Moment,
   WHOLE,
 } from "./sound_directory.ts";
-import { writtenBytesOf } from "../support/written_bytes.ts";
+import { writtenBytesOf } from "../support/probes/written_bytes.ts";
 import { differenceOfLogs, IDENTITY, openOn } from "./workload.ts";
 import { slow } from "../support/needs.ts";
 

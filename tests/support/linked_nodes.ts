@@ -5,7 +5,7 @@ import { startNodeOn } from "@raftkv/server/internal";
 import { Ports } from "./harness/ports.ts";
 import { TemporaryDirectory } from "./harness/temporary_directory.ts";
 import { until } from "./harness/until.ts";
-import { HeldLinks } from "./held_links.ts";
+import { HeldLinks } from "./harness/held_links.ts";
 
 const IDS = ["n1", "n2", "n3"];
 

@@ -1,7 +1,7 @@
 // The parts of the kit that other tests rely on to fail, and to keep their nodes apart.
 
 import { assertEquals, assertRejects } from "@std/assert";
-import { Network } from "../support/harness/network.ts";
+import { Network } from "../support/harness/processes/network.ts";
 import { run, runOrThrow } from "../../tools/run.ts";
 
 const FAILING = `console.log(await new Response(Deno.stdin.readable).text());

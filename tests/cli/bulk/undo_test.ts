@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { run as runProgram } from "@raftkv/cli";
 import { type Client, connect, put } from "@raftkv/client";
-import { Cluster } from "../../support/harness/cluster.ts";
+import { Cluster } from "../../support/harness/processes/cluster.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { until } from "../../support/harness/until.ts";
 import { historyOf, THIRD_RELEASE, withRelease } from "../../compat/release.ts";

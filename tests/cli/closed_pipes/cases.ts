@@ -4,7 +4,7 @@ import { assertEquals } from "@std/assert";
 import { existsSync } from "@std/fs/exists";
 import { openKv } from "@raftkv/denokv";
 import { loadNodeConfig, startNode } from "@raftkv/server";
-import { failAll } from "../../support/failed_messages.ts";
+import { failAll } from "../../support/client/failed_messages.ts";
 import { until } from "../../support/harness/until.ts";
 import { inRole, type Nodes } from "../../server/membership/joining_nodes.ts";
 import { FakeSpawner } from "../fake_process.ts";

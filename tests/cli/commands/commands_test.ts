@@ -1,7 +1,7 @@
 // Each command of the client, against a cluster over real sockets.
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { failure, FakeCluster } from "../../client/fake_cluster.ts";
+import { failure, FakeCluster } from "../../support/client/fake_cluster.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import { run as runProgram } from "@raftkv/cli";
 import { until } from "../../support/harness/until.ts";

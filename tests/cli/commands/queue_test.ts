@@ -7,7 +7,7 @@ import { type QueueMessage, type QueueStore, retryFailed } from "@raftkv/denokv/
 import { queueStoreOf } from "../../../cli/commands/queue/store.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
-import { drain, failAll, listen } from "../../support/failed_messages.ts";
+import { drain, failAll, listen } from "../../support/client/failed_messages.ts";
 import { type Given, raftkv, type Ran } from "../fake_surroundings.ts";
 import { heavy } from "../../support/heavy.ts";
 

@@ -1,6 +1,6 @@
 // `raftkv wal` over real directories, sound and damaged.
 
-import { writtenBytesOf } from "../../support/written_bytes.ts";
+import { writtenBytesOf } from "../../support/probes/written_bytes.ts";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { encodeCommand, keyFromBytes } from "@raftkv/core/kv";
 import {

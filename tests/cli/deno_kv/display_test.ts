@@ -2,7 +2,7 @@
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { run } from "@raftkv/cli";
-import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { until } from "../../support/harness/until.ts";
 import { FakeSurroundings } from "../fake_surroundings.ts";
 import { withNode } from "../in_process_node.ts";

@@ -9,7 +9,7 @@ import { openInput } from "../../../cli/sources/input.ts";
 import { readYaml } from "../../../cli/sources/yaml.ts";
 import { BadLine } from "../../../cli/failures.ts";
 import { run } from "../../../tools/run.ts";
-import { MAIN } from "../../support/harness/served_node.ts";
+import { MAIN } from "../../support/harness/processes/served_node.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { withNode } from "../in_process_node.ts";
 import { heavy } from "../../support/heavy.ts";

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertLess, assertRejects } from "@std/assert";
 import { type Client, KvError } from "@raftkv/client";
-import { FakeNetwork, TRANSPORTS } from "../fake_network.ts";
+import { FakeNetwork, TRANSPORTS } from "../../support/client/fake_network.ts";
 import { heavy } from "../../support/heavy.ts";
 
 /** Repeats a write with a short time limit, and returns the time of its first success. */

@@ -2,8 +2,8 @@
 
 import { assertEquals, assertLess, assertRejects } from "@std/assert";
 import { KvError } from "@raftkv/client";
-import { failure } from "../fake_cluster.ts";
-import { FakeNetwork } from "../fake_network.ts";
+import { failure } from "../../support/client/fake_cluster.ts";
+import { FakeNetwork } from "../../support/client/fake_network.ts";
 import { heavy } from "../../support/heavy.ts";
 
 function keepingNetwork(): FakeNetwork {

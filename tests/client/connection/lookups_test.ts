@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { StandInLookups } from "../../../client/connection/lookups.ts";
-import { VirtualTime } from "../virtual_time.ts";
+import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 function standIns() {
   const answers: ((hasAddress: boolean) => void)[] = [];

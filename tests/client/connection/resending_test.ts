@@ -9,8 +9,8 @@ import { NodeConnection } from "@raftkv/client/node-connection";
 import { type FailureCode, FAILURES } from "@raftkv/core/api";
 import { clientTransport } from "../../../cli/connect/client_transport.ts";
 import { sendingOnce } from "../../../client/connection/sending_once.ts";
-import { failure, FakeCluster } from "../fake_cluster.ts";
-import { VirtualTime } from "../virtual_time.ts";
+import { failure, FakeCluster } from "../../support/client/fake_cluster.ts";
+import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 /** A node that breaks the connection of the first change, and refuses all later ones for good. */
 class BreakingNode implements Disposable {

@@ -2,8 +2,8 @@
 
 import { assert, assertEquals, assertLess, assertRejects } from "@std/assert";
 import { KvError } from "@raftkv/client";
-import { failure } from "../fake_cluster.ts";
-import { BALANCER, FakeNetwork } from "../fake_network.ts";
+import { failure } from "../../support/client/fake_cluster.ts";
+import { BALANCER, FakeNetwork } from "../../support/client/fake_network.ts";
 
 /** Returns a client whose socket leads to the first node. The second leads the cluster. */
 async function behindProxy() {

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { connect, KvError, type SocketLike, type WatchEvent } from "@raftkv/client";
-import { FakeCluster } from "../fake_cluster.ts";
-import { VirtualTime } from "../virtual_time.ts";
+import { FakeCluster } from "../../support/client/fake_cluster.ts";
+import { VirtualTime } from "../../support/client/virtual_time.ts";
 import { heavy } from "../../support/heavy.ts";
 
 type Message = Record<string, unknown>;

@@ -3,11 +3,11 @@
 import { assertEquals } from "@std/assert";
 import { runOrThrow } from "../../../tools/run.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
-import { Cluster } from "../../support/harness/cluster.ts";
+import { Cluster } from "../../support/harness/processes/cluster.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { isInstalled } from "../../support/harness/installed.ts";
 import { Ports } from "../../support/harness/ports.ts";
-import type { ServedNode } from "../../support/harness/served_node.ts";
+import type { ServedNode } from "../../support/harness/processes/served_node.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { needs, probe, slow } from "../../support/needs.ts";
 import { bundle } from "./bundle.ts";

@@ -1,7 +1,7 @@
 // A TCP relay on loopback that can behave like a frozen process.
 
 import { connect, createServer, type Server, type Socket } from "node:net";
-import type { Route } from "../../support/harness/network.ts";
+import type { Route } from "../../support/harness/processes/network.ts";
 
 /** Passes connections from one port to another. */
 export class FreezingRelay implements AsyncDisposable {

@@ -6,7 +6,7 @@ import { PROXIES, type Proxy, untilServing } from "../../deploy/proxies.ts";
 import { Hosts, IDS } from "../../server/membership/hosts.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import { until } from "../../support/harness/until.ts";
-import { HeldLinks } from "../../support/held_links.ts";
+import { HeldLinks } from "../../support/harness/held_links.ts";
 import { needs } from "../../support/needs.ts";
 import { ALL_PASSED, runCases, type RunOptions } from "./everywhere.ts";
 import { FreezingRelay } from "./freezing_relay.ts";

@@ -10,7 +10,7 @@ import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { compareDatabases, KEY_PART } from "../../server/kv_connect/differential.ts";
-import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { contentOf, fillWithSamples } from "./samples.ts";
 import { heavy } from "../../support/heavy.ts";
 

@@ -6,7 +6,7 @@ import { SNAPSHOT_READ, SNAPSHOT_READ_OUTPUT, WATCH_OUTPUT } from "@raftkv/core/
 import { KvError, openKv } from "@raftkv/denokv";
 import { encodeKey } from "@raftkv/denokv/key";
 import { failureBody } from "../../../server/service/calls/error_response.ts";
-import { VirtualTime } from "../virtual_time.ts";
+import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 type Script = (url: string, init: RequestInit) => Response | Promise<Response>;
 

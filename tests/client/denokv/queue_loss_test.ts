@@ -10,8 +10,8 @@ import {
 } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
 import { until } from "../../support/harness/until.ts";
-import { optionsOf, refusal } from "../intercepted_client.ts";
-import { VirtualTime } from "../virtual_time.ts";
+import { optionsOf, refusal } from "../../support/client/intercepted_client.ts";
+import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 const LEASE_MS = 4_000;

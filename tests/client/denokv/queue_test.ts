@@ -5,7 +5,7 @@ import { type DenoKv, KvError, openKv, type OpenKvOptions } from "@raftkv/denokv
 import { RaftKV } from "@raftkv/embed";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { until } from "../../support/harness/until.ts";
-import { VirtualTime } from "../virtual_time.ts";
+import { VirtualTime } from "../../support/client/virtual_time.ts";
 import { heavy } from "../../support/heavy.ts";
 
 const PATIENT = { timeoutMs: 60_000 };

@@ -4,7 +4,7 @@ import { assertEquals } from "@std/assert";
 import { RaftKV } from "@raftkv/embed";
 import { Program } from "../../support/harness/program.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
-import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { contentOf, fillWithSamples } from "./samples.ts";
 import { needs } from "../../support/needs.ts";
 

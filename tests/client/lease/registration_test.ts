@@ -4,8 +4,13 @@ import { assert, assertEquals, assertLess, assertNotEquals, assertRejects } from
 import { type ConnectedClient, KvError, rawJson } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
 import { slow } from "../../support/needs.ts";
-import { refusal } from "../intercepted_client.ts";
-import { storeTest, type VirtualProgram, type VirtualStore, withStore } from "../virtual_store.ts";
+import { refusal } from "../../support/client/intercepted_client.ts";
+import {
+  storeTest,
+  type VirtualProgram,
+  type VirtualStore,
+  withStore,
+} from "../../support/client/virtual_store.ts";
 
 const KEY = "services/a";
 const PUT = `PUT /v1/kv/${KEY}`;

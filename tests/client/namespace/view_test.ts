@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { connect, KvError, put, removeAll, when } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
-import { storeTest } from "../virtual_store.ts";
+import { storeTest } from "../../support/client/virtual_store.ts";
 
 const open = () => RaftKV.open({ timeoutMs: 60_000 });
 

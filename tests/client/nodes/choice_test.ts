@@ -3,7 +3,7 @@
 import { assertEquals, assertLess, assertRejects } from "@std/assert";
 import { KvError } from "@raftkv/client";
 import { EndpointPicker } from "../../../client/nodes/endpoint_picker.ts";
-import { FakeNetwork, TRANSPORTS } from "../fake_network.ts";
+import { FakeNetwork, TRANSPORTS } from "../../support/client/fake_network.ts";
 
 for (const transport of TRANSPORTS) {
   Deno.test(`${transport}: all endpoints are dialed at the start, and one gets the request`, async () => {

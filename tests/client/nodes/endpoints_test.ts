@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { connect, type ConnectOptions, type Fetch, KvError } from "@raftkv/client";
-import { failure, FakeCluster } from "../fake_cluster.ts";
-import { VirtualTime } from "../virtual_time.ts";
+import { failure, FakeCluster } from "../../support/client/fake_cluster.ts";
+import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 /** Returns a cluster with URLs of its own. */
 function clusterAt(host: string, { size = 1, clusterId = host } = {}): FakeCluster {

@@ -1,7 +1,7 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { anyAborted } from "../../../cli/stop_signal.ts";
-import { VirtualTime } from "../virtual_time.ts";
+import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 /** Three nodes, of which only the last responds after the first watch has begun. A watch gets one bookmark. */
 function twoFallSilent() {

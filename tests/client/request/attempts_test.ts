@@ -2,8 +2,8 @@
 
 import { assert, assertAlmostEquals, assertEquals, assertLess, assertRejects } from "@std/assert";
 import { type Client, KvError } from "@raftkv/client";
-import { failure } from "../fake_cluster.ts";
-import { FakeNetwork, TRANSPORTS } from "../fake_network.ts";
+import { failure } from "../../support/client/fake_cluster.ts";
+import { FakeNetwork, TRANSPORTS } from "../../support/client/fake_network.ts";
 
 /** Runs a test with a client that has its session and its connections, and checks that no timer is left. */
 function test(

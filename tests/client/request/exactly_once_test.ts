@@ -3,8 +3,13 @@
 import { assert, assertEquals } from "@std/assert";
 import { connect, type Fetch, KvError } from "@raftkv/client";
 import { pcg32, type Random } from "../../../core/random.ts";
-import { type Arrival, failure, FakeCluster, type Fault } from "../fake_cluster.ts";
-import { VirtualTime } from "../virtual_time.ts";
+import {
+  type Arrival,
+  failure,
+  FakeCluster,
+  type Fault,
+} from "../../support/client/fake_cluster.ts";
+import { VirtualTime } from "../../support/client/virtual_time.ts";
 import { heavy } from "../../support/heavy.ts";
 
 const SEEDS = 60;

@@ -2,8 +2,8 @@ import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { connect, type ConnectOptions, type Kv, KvError } from "@raftkv/client";
 import { FAILURES } from "@raftkv/core/api";
 import { pcg32 } from "../../../core/random.ts";
-import { failure, FakeCluster } from "../fake_cluster.ts";
-import { VirtualTime } from "../virtual_time.ts";
+import { failure, FakeCluster } from "../../support/client/fake_cluster.ts";
+import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 interface Setting {
   readonly cluster: FakeCluster;

@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { KvError } from "@raftkv/client";
 import { Limiter } from "../../../client/request/limiter.ts";
-import { VirtualTime } from "../virtual_time.ts";
+import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 const sleep = (time: VirtualTime, ms: number) => new Promise<void>((end) => time.after(ms, end));
 

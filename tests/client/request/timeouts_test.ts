@@ -6,7 +6,7 @@ import { EndpointPicker } from "../../../client/nodes/endpoint_picker.ts";
 import { systemTimers } from "../../../client/time/timers.ts";
 import { follow } from "../../../client/watch/watcher.ts";
 import { Places } from "../../../client/lease/places.ts";
-import { VirtualTime } from "../virtual_time.ts";
+import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 const failed = (code: "timeout" | "compacted" | "invalid_key") =>
   new KvError(code, { code, retryable: code === "timeout", outcome: "not_applied" });

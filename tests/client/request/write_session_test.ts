@@ -6,7 +6,7 @@ import {
   type SessionSequence,
   WriteSession,
 } from "../../../client/request/write_session.ts";
-import { VirtualTime } from "../virtual_time.ts";
+import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 const open = () => Promise.resolve("s1");
 

@@ -3,8 +3,8 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { type ConnectedClient, KvError, type MirrorOptions } from "@raftkv/client";
 import { heavy } from "../../support/heavy.ts";
-import { FakeNetwork, TRANSPORTS } from "../fake_network.ts";
-import { storeTest, withStore } from "../virtual_store.ts";
+import { FakeNetwork, TRANSPORTS } from "../../support/client/fake_network.ts";
+import { storeTest, withStore } from "../../support/client/virtual_store.ts";
 
 type Open = (kv: ConnectedClient, options?: MirrorOptions) => Promise<unknown>;
 

@@ -22,8 +22,8 @@ import { RaftKV } from "@raftkv/embed";
 import * as z from "zod";
 import { systemTimers } from "../../../client/time/timers.ts";
 import { heavy } from "../../support/heavy.ts";
-import { refusal } from "../intercepted_client.ts";
-import { storeTest, withStore } from "../virtual_store.ts";
+import { refusal } from "../../support/client/intercepted_client.ts";
+import { storeTest, withStore } from "../../support/client/virtual_store.ts";
 
 function valuesOf<T>(mirror: Mirror<T>): Record<string, T> {
   return Object.fromEntries(mirror.state);

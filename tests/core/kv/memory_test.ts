@@ -14,7 +14,7 @@ import { del, keyOf, Log, put, restored, snapshotBytes } from "./apply.ts";
 import { someBranches } from "./arbitrary_commit.ts";
 import type { Measured } from "./measure_memory.ts";
 import { usedBytesOf } from "./sizes.ts";
-import { HEAP_MEASURING_FLAGS } from "../../support/heap.ts";
+import { HEAP_MEASURING_FLAGS } from "../../support/probes/heap.ts";
 import { heavy } from "../../support/heavy.ts";
 
 const VERSION_3: Command = { kind: "set_version", version: 3 };

@@ -4,7 +4,7 @@ import { type RecordReader, RecordTable } from "../../../core/kv/mvcc/record_tab
 import { Arena } from "../../../core/kv/records/arena.ts";
 import { pcg32, type Random } from "../../../core/random.ts";
 import type { BytesPerKey } from "./measure_heap.ts";
-import { HEAP_MEASURING_FLAGS } from "../../support/heap.ts";
+import { HEAP_MEASURING_FLAGS } from "../../support/probes/heap.ts";
 import { heavy } from "../../support/heavy.ts";
 
 const KEYS = 2_000;

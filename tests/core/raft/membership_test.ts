@@ -17,7 +17,7 @@ import {
   withIncarnations,
 } from "../../../core/raft/membership.ts";
 import { voteResult } from "../../../core/raft/quorum.ts";
-import { subsets, tuples } from "../../support/sets.ts";
+import { subsets, tuples } from "../../support/core/sets.ts";
 
 const IDS = ["n1", "n2", "n3", "n4"].map((id) => id as NodeId);
 const [N1, N2, N3, N4] = IDS as [NodeId, NodeId, NodeId, NodeId];

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { type Configuration, isUpToDate, isVoter, type NodeId } from "@raftkv/core/raft";
 import { majorityOf, quorumValue, type VoteResult, voteResult } from "../../../core/raft/quorum.ts";
 import { type Pair, position } from "../../support/harness/raft_messages.ts";
-import { subsets, tuples } from "../../support/sets.ts";
+import { subsets, tuples } from "../../support/core/sets.ts";
 
 const NAMES = ["n1", "n2", "n3", "n4", "n5"].map((name) => name as NodeId);
 

@@ -1,11 +1,11 @@
 // Plays the scenarios in `tests/core/raft/scenarios`. A line that begins with `>` is a directive (see
-// `tests/support/stage/stage.ts`), the indented lines after it are what was seen. After a change
+// `tests/support/core/stage/stage.ts`), the indented lines after it are what was seen. After a change
 // that is meant to change them, `RAFTKV_REWRITE=1 deno task test:only
 // tests/core/raft/scenarios_test.ts` writes them anew; the change of each line then needs an
 // explanation.
 
 import { assertEquals } from "@std/assert";
-import { Stage } from "../../support/stage/stage.ts";
+import { Stage } from "../../support/core/stage/stage.ts";
 
 const DIRECTORY = new URL("./scenarios/", import.meta.url);
 

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import type { AppendRequest } from "@raftkv/core/raft";
 import { accepted } from "../../support/harness/raft_messages.ts";
-import { ReplicaHarness } from "../../support/replica_harness.ts";
+import { ReplicaHarness } from "../../support/core/replica_harness.ts";
 
 /** A leader whose disk is at work on a first command. */
 function writing(): ReplicaHarness {

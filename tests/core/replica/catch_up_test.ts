@@ -3,7 +3,7 @@
 import { assert, assertEquals } from "@std/assert";
 import type { LogIndex, StoredEntry } from "@raftkv/core/raft";
 import { append, entries, position } from "../../support/harness/raft_messages.ts";
-import { ReplicaHarness } from "../../support/replica_harness.ts";
+import { ReplicaHarness } from "../../support/core/replica_harness.ts";
 
 const LOG = [3, 3, 3, 3, 3];
 

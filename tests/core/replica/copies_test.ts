@@ -9,9 +9,9 @@ import {
   type RequestKey,
   withCaller,
 } from "@raftkv/core/kv";
-import { line } from "../../support/journal_machine.ts";
+import { line } from "../../support/core/journal_machine.ts";
 import { append } from "../../support/harness/raft_messages.ts";
-import { ReplicaHarness } from "../../support/replica_harness.ts";
+import { ReplicaHarness } from "../../support/core/replica_harness.ts";
 
 /** A leader of three. The first letter of a command is its request key, and a replay is negative. */
 function leader(): ReplicaHarness {

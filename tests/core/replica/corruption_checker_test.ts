@@ -3,9 +3,9 @@
 import { assertEquals } from "@std/assert";
 import type { Entry, LogIndex, NodeId } from "@raftkv/core/raft";
 import { Cluster } from "@raftkv/sim";
-import { JournalMachine, line } from "../../support/journal_machine.ts";
+import { JournalMachine, line } from "../../support/core/journal_machine.ts";
 import { append, heartbeat, snapshot } from "../../support/harness/raft_messages.ts";
-import { ReplicaHarness } from "../../support/replica_harness.ts";
+import { ReplicaHarness } from "../../support/core/replica_harness.ts";
 import { heavy } from "../../support/heavy.ts";
 
 /** A machine that hears one word wrong. */

@@ -14,8 +14,8 @@ import type {
   Term,
 } from "@raftkv/core/raft";
 import { append, heartbeat, members, snapshot } from "../../support/harness/raft_messages.ts";
-import { line } from "../../support/journal_machine.ts";
-import { ReplicaHarness } from "../../support/replica_harness.ts";
+import { line } from "../../support/core/journal_machine.ts";
+import { ReplicaHarness } from "../../support/core/replica_harness.ts";
 
 const n2 = "n2" as NodeId;
 const n3 = "n3" as NodeId;

@@ -2,8 +2,8 @@
 
 import { assertEquals } from "@std/assert";
 import type { Admission, MemoryLimit } from "@raftkv/core/replica";
-import { line } from "../../support/journal_machine.ts";
-import { ReplicaHarness } from "../../support/replica_harness.ts";
+import { line } from "../../support/core/journal_machine.ts";
+import { ReplicaHarness } from "../../support/core/replica_harness.ts";
 
 /** A leader of three. Each byte of a command takes one of its 10, and only n2 knows reports. */
 function leaderWith(store: { usedBytes: number }): ReplicaHarness {

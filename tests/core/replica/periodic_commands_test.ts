@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import type { Term } from "@raftkv/core/raft";
 import { PeriodicCommands } from "../../../core/replica/periodic_commands.ts";
-import { JournalMachine, line } from "../../support/journal_machine.ts";
+import { JournalMachine, line } from "../../support/core/journal_machine.ts";
 
 const HEARTBEAT_MS = 100;
 

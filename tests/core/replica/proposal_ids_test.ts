@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import type { Entry, LogIndex, Term } from "@raftkv/core/raft";
 import { APPLIED_VERSION } from "../../../core/versions.ts";
-import { line } from "../../support/journal_machine.ts";
-import { ReplicaHarness, type ReplicaHarnessOptions } from "../../support/replica_harness.ts";
+import { line } from "../../support/core/journal_machine.ts";
+import { ReplicaHarness, type ReplicaHarnessOptions } from "../../support/core/replica_harness.ts";
 
 const FORWARDED = { sender: 77, requestId: 1 };
 const IDS = [FORWARDED, { sender: 0, requestId: 0 }];

@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import type { ForwardResult, LogIndex, NodeId, Term } from "@raftkv/core/raft";
-import { line } from "../../support/journal_machine.ts";
+import { line } from "../../support/core/journal_machine.ts";
 import { append, heartbeat, snapshot } from "../../support/harness/raft_messages.ts";
-import { ReplicaHarness } from "../../support/replica_harness.ts";
+import { ReplicaHarness } from "../../support/core/replica_harness.ts";
 
 const n2 = "n2" as NodeId;
 

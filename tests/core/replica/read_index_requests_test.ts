@@ -4,7 +4,7 @@ import { pcg32 } from "@raftkv/core";
 import { ReplicaOutput } from "../../../core/replica/output.ts";
 import { ReadIndexRequests } from "../../../core/replica/read_index_requests.ts";
 import { append, heartbeat, heartbeatAnswer } from "../../support/harness/raft_messages.ts";
-import { ReplicaHarness } from "../../support/replica_harness.ts";
+import { ReplicaHarness } from "../../support/core/replica_harness.ts";
 
 const n2 = "n2" as NodeId;
 

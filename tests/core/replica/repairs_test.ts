@@ -8,7 +8,7 @@ import type {
   StoredEntry,
   Term,
 } from "@raftkv/core/raft";
-import { ReplicaHarness } from "../../support/replica_harness.ts";
+import { ReplicaHarness } from "../../support/core/replica_harness.ts";
 import { append, entries, position, snapshot } from "../../support/harness/raft_messages.ts";
 
 const n2 = "n2" as NodeId;

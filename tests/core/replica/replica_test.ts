@@ -7,7 +7,7 @@ import {
   position,
   snapshot,
 } from "../../support/harness/raft_messages.ts";
-import { ReplicaHarness } from "../../support/replica_harness.ts";
+import { ReplicaHarness } from "../../support/core/replica_harness.ts";
 
 const n2 = "n2" as NodeId;
 const n3 = "n3" as NodeId;

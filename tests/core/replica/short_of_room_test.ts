@@ -1,8 +1,8 @@
 // What a node does whose disk has no room but for what frees some.
 
 import { assertEquals } from "@std/assert";
-import { ReplicaHarness } from "../../support/replica_harness.ts";
-import { line } from "../../support/journal_machine.ts";
+import { ReplicaHarness } from "../../support/core/replica_harness.ts";
+import { line } from "../../support/core/journal_machine.ts";
 import type { ForwardResponse, NodeId, Term } from "@raftkv/core/raft";
 
 /** A leader alone, or of three, of whose commands those that say "free" free room. */

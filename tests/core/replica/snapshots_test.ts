@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { Input } from "@raftkv/core/replica";
-import { ReplicaHarness } from "../../support/replica_harness.ts";
+import { ReplicaHarness } from "../../support/core/replica_harness.ts";
 import { snapshot } from "../../support/harness/raft_messages.ts";
 
 /** A replica that leads, alone, with nothing due. */

@@ -1,8 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
 import type { LogIndex, NodeId, Term } from "@raftkv/core/raft";
-import { line } from "../../support/journal_machine.ts";
+import { line } from "../../support/core/journal_machine.ts";
 import { accepted } from "../../support/harness/raft_messages.ts";
-import { ReplicaHarness } from "../../support/replica_harness.ts";
+import { ReplicaHarness } from "../../support/core/replica_harness.ts";
 
 const n2 = "n2" as NodeId;
 const n3 = "n3" as NodeId;

@@ -4,8 +4,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { assert } from "@std/assert";
 import { parseReport } from "../../../cli/commands/cluster/node_report.ts";
-import { Network, type Place, routeOf } from "../../support/harness/network.ts";
-import type { ServedNode } from "../../support/harness/served_node.ts";
+import { Network, type Place, routeOf } from "../../support/harness/processes/network.ts";
+import type { ServedNode } from "../../support/harness/processes/served_node.ts";
 import { until } from "../../support/harness/until.ts";
 import type { Journal } from "../journal.ts";
 import { ElectionChecker } from "../checkers/election_checker.ts";

@@ -5,7 +5,7 @@ import { assert } from "@std/assert";
 import { issue } from "../../../cli/commands/certs/x509.ts";
 import type { WorkloadContext } from "../../../sim/nodes/workloads/workload.ts";
 import { type Finished, run } from "../../../tools/run.ts";
-import { ServedNode } from "../../support/harness/served_node.ts";
+import { ServedNode } from "../../support/harness/processes/served_node.ts";
 
 /** The context of the workloads that start real programs. */
 export interface ProcessContext extends WorkloadContext {

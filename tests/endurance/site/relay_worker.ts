@@ -2,7 +2,7 @@
 // own: a busy client would otherwise hold up heartbeats, a fault that nobody injected.
 
 import { setTimeout as delay } from "node:timers/promises";
-import type { Route } from "../../support/harness/network.ts";
+import type { Route } from "../../support/harness/processes/network.ts";
 
 /** The quality of each connection of a relay, in each direction. */
 export interface Slowness {

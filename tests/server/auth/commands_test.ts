@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertMatch, assertNotEquals, fail } from "@std/assert";
 import type { Key } from "@raftkv/core/kv";
-import { spendBudget } from "../../support/spent_budget.ts";
+import { spendBudget } from "../../support/probes/spent_budget.ts";
 import { AuditLog } from "../../../server/auth/audit_log.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";

@@ -5,7 +5,7 @@ import { findingsOf } from "@raftkv/core/api/findings";
 import { AuthTable } from "@raftkv/core/internal";
 import { ExpiringTokens } from "../../../server/auth/expiring_tokens.ts";
 import { Guard } from "../../../server/auth/guard.ts";
-import { withStore } from "../../client/virtual_store.ts";
+import { withStore } from "../../support/client/virtual_store.ts";
 import { heavy } from "../../support/heavy.ts";
 
 const DAY_MS = 86_400_000;

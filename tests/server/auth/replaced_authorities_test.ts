@@ -11,7 +11,7 @@ import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { PeerSockets } from "../../../server/node/peer_sockets.ts";
 import { Ports } from "../../support/harness/ports.ts";
-import { ok } from "../../support/harness/raw_http.ts";
+import { ok } from "../../support/harness/protocols/raw_http.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { slow } from "../../support/needs.ts";

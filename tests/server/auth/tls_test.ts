@@ -11,7 +11,7 @@ import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { Program } from "../../support/harness/program.ts";
 import { until } from "../../support/harness/until.ts";
-import { ok, rawConnect, readAnswer } from "../../support/harness/raw_http.ts";
+import { ok, rawConnect, readAnswer } from "../../support/harness/protocols/raw_http.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { needs } from "../../support/needs.ts";
 import { systemHost } from "../../../server/host/system_host.ts";

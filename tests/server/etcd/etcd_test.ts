@@ -7,8 +7,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { parseArgs } from "@std/cli/parse-args";
 import { pcg32 } from "../../../core/random.ts";
-import { Cluster } from "../../support/harness/cluster.ts";
-import { EtcdCluster } from "../../support/harness/etcd_cluster.ts";
+import { Cluster } from "../../support/harness/processes/cluster.ts";
+import { EtcdCluster } from "../../support/harness/processes/etcd_cluster.ts";
 import type { Answer } from "./answer.ts";
 import { EtcdStore } from "./etcd_store.ts";
 import { RaftKvStore } from "./raftkv_store.ts";

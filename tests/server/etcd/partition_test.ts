@@ -1,7 +1,7 @@
 // Reads, locks and elections of etcd's API at a follower that is cut off from two other nodes.
 
 import { assertEquals, assertRejects } from "@std/assert";
-import { GrpcClient } from "../../support/harness/grpc_client.ts";
+import { GrpcClient } from "../../support/harness/protocols/grpc_client.ts";
 import { until } from "../../support/harness/until.ts";
 import { LinkedNodes } from "../../support/linked_nodes.ts";
 import { heavy } from "../../support/heavy.ts";

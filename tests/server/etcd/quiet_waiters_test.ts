@@ -8,7 +8,7 @@ import { concurrencyMethods } from "../../../server/etcd/concurrency.ts";
 import { EtcdStore } from "../../../server/etcd/store.ts";
 import { Semaphore } from "../../../server/flow/semaphore.ts";
 import { FakeService } from "../fake_service.ts";
-import { type ClientCall, GrpcClient } from "../../support/harness/grpc_client.ts";
+import { type ClientCall, GrpcClient } from "../../support/harness/protocols/grpc_client.ts";
 import { until } from "../../support/harness/until.ts";
 
 const UNASKED = { "etcd-unasked-progress": "on" };

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { RaftKV } from "@raftkv/embed";
-import { type ClientCall, GrpcClient } from "../../support/harness/grpc_client.ts";
+import { type ClientCall, GrpcClient } from "../../support/harness/protocols/grpc_client.ts";
 import { until } from "../../support/harness/until.ts";
 import { heavy } from "../../support/heavy.ts";
 

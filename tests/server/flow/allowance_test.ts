@@ -10,7 +10,7 @@ import {
 import type { HttpRequest } from "../../../server/listener/message.ts";
 import { ByteBudget, HOLD_WAIT_MS_MAX, type Reservation } from "../../../server/flow/mod.ts";
 import { until } from "../../support/harness/until.ts";
-import { ok } from "../../support/harness/raw_http.ts";
+import { ok } from "../../support/harness/protocols/raw_http.ts";
 import { ManualClock } from "../../support/host.ts";
 import { connect, withNode } from "../ws_client.ts";
 import { systemHost } from "../../../server/host/system_host.ts";

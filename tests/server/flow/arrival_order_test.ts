@@ -7,7 +7,7 @@ import { encodeInPieces } from "../../../server/etcd/protocol/protobuf.ts";
 import { Semaphore } from "../../../server/flow/mod.ts";
 import { PAYLOAD_BYTES_MAX } from "../../../server/listener/http2/frames.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
-import { rawConnect, writeAll } from "../../support/harness/raw_http.ts";
+import { rawConnect, writeAll } from "../../support/harness/protocols/raw_http.ts";
 import { until } from "../../support/harness/until.ts";
 import { heavy } from "../../support/heavy.ts";
 import * as h2 from "../listener/raw_http2.ts";

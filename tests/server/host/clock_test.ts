@@ -6,7 +6,7 @@ import type { ClientSocket } from "../../../server/listener/client_socket.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
-import { ok } from "../../support/harness/raw_http.ts";
+import { ok } from "../../support/harness/protocols/raw_http.ts";
 import { ManualClock } from "../../support/host.ts";
 import { RawSocket } from "../websocket/raw_socket.ts";
 

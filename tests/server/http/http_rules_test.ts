@@ -4,7 +4,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { loadNodeConfig, startNode } from "@raftkv/server";
 import { ROUTES } from "../../../server/operations/routes.ts";
 import { until } from "../../support/harness/until.ts";
-import { head, rawExchange } from "../../support/harness/raw_http.ts";
+import { head, rawExchange } from "../../support/harness/protocols/raw_http.ts";
 
 /** Gives the URL of a new node with the key `a` and the lease 1. */
 function rule(name: string, run: (url: string) => Promise<void>): void {

@@ -11,7 +11,7 @@ import { listen as listenWith } from "../../../server/listener/listener.ts";
 import { type Listener, LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { FakeService } from "../fake_service.ts";
 import type { HttpHandler } from "../../../server/listener/message.ts";
-import { ok } from "../../support/harness/raw_http.ts";
+import { ok } from "../../support/harness/protocols/raw_http.ts";
 import { until } from "../../support/harness/until.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { heavy } from "../../support/heavy.ts";

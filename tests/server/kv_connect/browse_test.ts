@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { printKey } from "@raftkv/core/deno-kv";
-import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 
 Deno.test("a search finds what is shown of a key or value, and the keys below one that it names", async () => {

@@ -4,7 +4,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { DENO_KV_PACKAGE, installLargePackage } from "../../support/harness/large_package.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { Program } from "../../support/harness/program.ts";
-import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { needs } from "../../support/needs.ts";
 
 const IN_DENO = `

@@ -3,7 +3,7 @@
 import { assert } from "@std/assert";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { compareDatabases } from "./differential.ts";
-import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { heavy } from "../../support/heavy.ts";
 
 heavy.test("random operations get the answers of Deno's local database", async () => {

@@ -1,10 +1,10 @@
 // Ends nodes under the writes of Deno's own client, which is connected to one of them.
 
 import { assertEquals } from "@std/assert";
-import { Cluster } from "../../support/harness/cluster.ts";
+import { Cluster } from "../../support/harness/processes/cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { Bank } from "./bank.ts";
-import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { Program } from "../../support/harness/program.ts";
 
 /** Fails if a write counts twice, or if anything but a kill of the client's own node causes an error. */

@@ -22,8 +22,8 @@ import { commandOf } from "../../../server/kv_connect/write_command.ts";
 import { FakeService } from "../fake_service.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
-import { spendBudget } from "../../support/spent_budget.ts";
-import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { spendBudget } from "../../support/probes/spent_budget.ts";
+import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { heavy } from "../../support/heavy.ts";
 
 function finish<Result>(steps: Steps<Result>): { result: Result; count: number } {

@@ -5,8 +5,8 @@ import { once } from "node:events";
 import { connect } from "node:http2";
 import { SNAPSHOT_READ, WATCH } from "@raftkv/core/kv-connect";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
-import { spendBudget } from "../../support/spent_budget.ts";
-import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { spendBudget } from "../../support/probes/spent_budget.ts";
+import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { heavy } from "../../support/heavy.ts";
 

@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { KEY_PART } from "./differential.ts";
-import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { heavy } from "../../support/heavy.ts";
 
 async function open(site: InProcessCluster) {

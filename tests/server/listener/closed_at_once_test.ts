@@ -7,7 +7,7 @@ import { IGNORE_EVENTS, PEER_PATH } from "../../../transport/peer_socket.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS, type ListenerOptions } from "../../../server/listener/options.ts";
 import type { ClientSocket } from "../../../server/listener/client_socket.ts";
-import { ok } from "../../support/harness/raw_http.ts";
+import { ok } from "../../support/harness/protocols/raw_http.ts";
 import { open as openClient } from "../ws_client.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 

@@ -28,7 +28,7 @@ import {
   rawExchange,
   readAnswer,
   writeAll,
-} from "../../support/harness/raw_http.ts";
+} from "../../support/harness/protocols/raw_http.ts";
 import { until } from "../../support/harness/until.ts";
 import { ManualClock } from "../../support/host.ts";
 import {

@@ -9,7 +9,7 @@ import { REQUEST_COST, ROUND_COST, SLICE_COST } from "../../../server/flow/limit
 import { Admission } from "../../../server/flow/mod.ts";
 import { AdmittedStream } from "../../../server/listener/admitted_stream.ts";
 import { until } from "../../support/harness/until.ts";
-import { ok } from "../../support/harness/raw_http.ts";
+import { ok } from "../../support/harness/protocols/raw_http.ts";
 import type { ByteStream } from "../../../server/host/host.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 

@@ -15,7 +15,7 @@ import { Http2Connection } from "../../../server/listener/http2/connection.ts";
 import { ERROR, FLAG, FRAME } from "../../../server/listener/http2/frames.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
-import { ok } from "../../support/harness/raw_http.ts";
+import { ok } from "../../support/harness/protocols/raw_http.ts";
 import { END_HEADERS, END_STREAM, fieldsOf, frame, PREFACE } from "./raw_http2.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 

@@ -15,7 +15,7 @@ import {
   rawExchange,
   readAnswer,
   writeAll,
-} from "../../support/harness/raw_http.ts";
+} from "../../support/harness/protocols/raw_http.ts";
 import {
   CANCEL,
   DATA,

@@ -16,7 +16,7 @@ import {
   rawExchange,
   readAnswer,
   writeAll,
-} from "../../support/harness/raw_http.ts";
+} from "../../support/harness/protocols/raw_http.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
 function open(

@@ -19,7 +19,7 @@ import {
   rawExchange,
   readAnswer,
   writeAll,
-} from "../../support/harness/raw_http.ts";
+} from "../../support/harness/protocols/raw_http.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { PortTakenError } from "../../../server/host/host.ts";
 

@@ -12,7 +12,7 @@ import { IGNORE_EVENTS, PEER_PATH, type PeerSocket } from "../../../transport/pe
 import { connectTls } from "../../../transport/tls/connect.ts";
 import { loadSignatures } from "../../../transport/tls/signature.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
-import { ok } from "../../support/harness/raw_http.ts";
+import { ok } from "../../support/harness/protocols/raw_http.ts";
 import { until } from "../../support/harness/until.ts";
 
 const UPGRADE = Buffer.from(

@@ -7,7 +7,7 @@ import { writeAll } from "../../../server/listener/connection.ts";
 import { type Review, TlsStream } from "../../../server/listener/tls_stream.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
-import { HEAP_MEASURING_FLAGS } from "../../support/heap.ts";
+import { HEAP_MEASURING_FLAGS } from "../../support/probes/heap.ts";
 import { runOrThrow } from "../../../tools/run.ts";
 import type { ByteStream } from "../../../server/host/host.ts";
 import { heavy } from "../../support/heavy.ts";

@@ -7,7 +7,7 @@ import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS, type ListenerOptions } from "../../../server/listener/options.ts";
 import { leaseRevoke } from "../../../server/operations/leases.ts";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
-import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { until } from "../../support/harness/until.ts";
 import {
   head,
@@ -16,7 +16,7 @@ import {
   rawExchange,
   readAnswer,
   writeAll,
-} from "../../support/harness/raw_http.ts";
+} from "../../support/harness/protocols/raw_http.ts";
 import { END_HEADERS, END_STREAM, fieldsOf, frame, HEADERS, PREFACE } from "./raw_http2.ts";
 import { RawSocket } from "../websocket/raw_socket.ts";
 import { systemHost } from "../../../server/host/system_host.ts";

@@ -4,7 +4,7 @@ import { assert, assertEquals, assertFalse } from "@std/assert";
 import type { ResponseOf } from "@raftkv/core/api";
 import { SNAPSHOT_READ, WATCH } from "@raftkv/core/kv-connect";
 import { hashOf } from "../../../server/auth/tokens.ts";
-import { GrpcClient } from "../../support/harness/grpc_client.ts";
+import { GrpcClient } from "../../support/harness/protocols/grpc_client.ts";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { slow } from "../../support/needs.ts";

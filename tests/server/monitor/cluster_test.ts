@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch, assertNotMatch, assertObjectMatch } from "@std/assert";
-import { Cluster } from "../../support/harness/cluster.ts";
-import type { ServedNode } from "../../support/harness/served_node.ts";
+import { Cluster } from "../../support/harness/processes/cluster.ts";
+import type { ServedNode } from "../../support/harness/processes/served_node.ts";
 import { until } from "../../support/harness/until.ts";
 import { deployed, QUERIES, RULES } from "./deployed.ts";
 import { promtool } from "./promtool.ts";

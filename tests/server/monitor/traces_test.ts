@@ -1,7 +1,7 @@
 import { assertEquals, assertNotMatch, assertObjectMatch } from "@std/assert";
 import { nodeInvocation } from "../../../cli/program.ts";
 import { Program } from "../../support/harness/program.ts";
-import { MAIN } from "../../support/harness/served_node.ts";
+import { MAIN } from "../../support/harness/processes/served_node.ts";
 import { until } from "../../support/harness/until.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { put } from "./scrape.ts";

@@ -7,7 +7,7 @@ import { Credentials } from "../../../server/auth/credentials.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { PeerSockets } from "../../../server/node/peer_sockets.ts";
-import { ok } from "../../support/harness/raw_http.ts";
+import { ok } from "../../support/harness/protocols/raw_http.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";

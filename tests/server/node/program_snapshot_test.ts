@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { ByteSlab } from "@raftkv/core/codec";
 import { loadNodeConfig, startMachine } from "@raftkv/server";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
-import { JournalMachine } from "../../support/journal_machine.ts";
+import { JournalMachine } from "../../support/core/journal_machine.ts";
 
 const SECRET = "a-secret-of-more-than-32-characters";
 

@@ -12,7 +12,7 @@ import { openKv } from "@raftkv/denokv";
 import { type EmbeddedKv, RaftKV } from "@raftkv/embed";
 import { planCluster } from "../../../cli/commands/cluster/plan.ts";
 import { fitToMemory, loadNodeConfig } from "../../../server/config/config.ts";
-import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { until } from "../../support/harness/until.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { connect } from "../ws_client.ts";

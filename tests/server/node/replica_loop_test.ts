@@ -20,7 +20,7 @@ import { Replica, type Reply, StateDivergedError } from "@raftkv/core/replica";
 import { ReplicaLoop } from "../../../server/node/replica_loop.ts";
 import { append, position } from "../../support/harness/raft_messages.ts";
 import { hostWithClock } from "../../support/host.ts";
-import { JournalMachine, line } from "../../support/journal_machine.ts";
+import { JournalMachine, line } from "../../support/core/journal_machine.ts";
 import { BUDGET_MS } from "../../../server/scheduler.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { instantOf } from "../../../server/host/clock.ts";

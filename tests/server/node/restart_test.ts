@@ -5,10 +5,10 @@ import { ApiError } from "@raftkv/core/api";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { loadNodeConfig, startMachine } from "@raftkv/server";
 import { APPLIED_RECORD_NAME } from "../../../storage/directory/applied_record.ts";
-import { GrpcClient } from "../../support/harness/grpc_client.ts";
+import { GrpcClient } from "../../support/harness/protocols/grpc_client.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
-import { JournalMachine } from "../../support/journal_machine.ts";
+import { JournalMachine } from "../../support/core/journal_machine.ts";
 import { LinkedNodes } from "../../support/linked_nodes.ts";
 import { heavy } from "../../support/heavy.ts";
 

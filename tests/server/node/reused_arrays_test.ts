@@ -4,7 +4,7 @@ import { assertEquals } from "@std/assert";
 import type { Entry } from "@raftkv/core/raft";
 import { loadNodeConfig, startMachine } from "@raftkv/server";
 import { until } from "../../support/harness/until.ts";
-import { JournalMachine } from "../../support/journal_machine.ts";
+import { JournalMachine } from "../../support/core/journal_machine.ts";
 
 /** Keeps the payloads of the log, as a member that receives them later would see them. */
 class KeepingMachine extends JournalMachine {

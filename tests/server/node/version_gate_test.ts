@@ -6,7 +6,7 @@ import { type NodeId, POSITION_ZERO } from "@raftkv/core/raft";
 import type { StateMachine } from "@raftkv/core/replica";
 import { VersionGate } from "../../../server/node/version_gate.ts";
 import { batchOf, entryOf } from "../../../storage/testing/fixtures.ts";
-import { JournalMachine } from "../../support/journal_machine.ts";
+import { JournalMachine } from "../../support/core/journal_machine.ts";
 
 type Ready = Parameters<VersionGate["onReady"]>[0];
 

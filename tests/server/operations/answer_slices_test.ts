@@ -7,7 +7,7 @@ import type { Key, KvRecord, OperationResult, TxnResponse } from "@raftkv/core/k
 import { getJson, listJson } from "../../../server/json/kv_json.ts";
 import { type ChunkedText, startText, type TextChunks } from "../../../server/json/chunked_text.ts";
 import { deletedJson, txnJson } from "../../../server/json/txn_json.ts";
-import { onEachSlice, spendBudget } from "../../support/spent_budget.ts";
+import { onEachSlice, spendBudget } from "../../support/probes/spent_budget.ts";
 import { appUnderTest } from "../app_under_test.ts";
 
 /** Counts the values that are written. */

@@ -6,7 +6,7 @@ import type { Key } from "@raftkv/core/kv";
 import { isIn } from "../../../server/operations/browse/scan.ts";
 import type { Watch } from "../../../server/operations/watch_message.ts";
 import type { WatchSession } from "../../../server/service/watches/range_watch.ts";
-import { spendBudget } from "../../support/spent_budget.ts";
+import { spendBudget } from "../../support/probes/spent_budget.ts";
 import { FakeService } from "../fake_service.ts";
 import { turnsUntil, WatchingClient } from "./watching_client.ts";
 import { heavy } from "../../support/heavy.ts";

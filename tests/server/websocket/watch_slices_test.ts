@@ -15,7 +15,7 @@ import {
 import { eventsMessage } from "../../../server/operations/watch_message.ts";
 import { appUnderTest } from "../app_under_test.ts";
 import type { FakeService } from "../fake_service.ts";
-import { onEachSlice, spendBudget } from "../../support/spent_budget.ts";
+import { onEachSlice, spendBudget } from "../../support/probes/spent_budget.ts";
 import { ManualClock } from "../../support/host.ts";
 import { turnsUntil, WatchingClient } from "./watching_client.ts";
 import { heavy } from "../../support/heavy.ts";

@@ -5,7 +5,7 @@ import { loadNodeConfig, startNode } from "@raftkv/server";
 import { Ports } from "../../support/harness/ports.ts";
 import { until } from "../../support/harness/until.ts";
 import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
-import { rawConnect, rawExchange } from "../../support/harness/raw_http.ts";
+import { rawConnect, rawExchange } from "../../support/harness/protocols/raw_http.ts";
 import { RawSocket } from "./raw_socket.ts";
 import { type NodeUnderTest, rule, withNode } from "../ws_client.ts";
 

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { checkHistory } from "@raftkv/sim/history";
-import { generateHistory, type HistoryPlan } from "../../support/kv_histories.ts";
+import { generateHistory, type HistoryPlan } from "../../support/sim/kv_histories.ts";
 import { heavy } from "../../support/heavy.ts";
 
 const plans = (unknownRate: number): fc.Arbitrary<HistoryPlan> =>

@@ -10,7 +10,7 @@ import {
   type KvOperation,
   precedes,
 } from "@raftkv/sim/history";
-import { generateHistory } from "../../support/kv_histories.ts";
+import { generateHistory } from "../../support/sim/kv_histories.ts";
 import { heavy } from "../../support/heavy.ts";
 
 /** Makes an account wrong; null if this one offers no opportunity. */

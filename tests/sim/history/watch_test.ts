@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { pcg32, type Random } from "@raftkv/core";
 import type { Key, KvEvent, KvStateMachine } from "@raftkv/core/kv";
 import { checkHistory, type WatchedMessage, type WatchRecord } from "@raftkv/sim/history";
-import { type GeneratedHistory, generateHistory } from "../../support/kv_histories.ts";
+import { type GeneratedHistory, generateHistory } from "../../support/sim/kv_histories.ts";
 import { heavy } from "../../support/heavy.ts";
 
 /** Makes what a watch was told wrong; null if there is no opportunity. */

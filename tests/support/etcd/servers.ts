@@ -3,10 +3,10 @@
 // `deno task test:only FILE -- --control` runs a test of an outside program against etcd.
 
 import { parseSubjects, writeCredentials } from "../../../cli/commands/certs/directory.ts";
-import { Cluster, electionTimeout } from "../harness/cluster.ts";
-import { EtcdCluster } from "../harness/etcd_cluster.ts";
-import type { NodeProcess } from "../harness/node_process.ts";
-import type { ProcessCluster } from "../harness/process_cluster.ts";
+import { Cluster, electionTimeout } from "../harness/processes/cluster.ts";
+import { EtcdCluster } from "../harness/processes/etcd_cluster.ts";
+import type { NodeProcess } from "../harness/processes/node_process.ts";
+import type { ProcessCluster } from "../harness/processes/process_cluster.ts";
 import { TemporaryDirectory } from "../harness/temporary_directory.ts";
 
 /** etcd 3.5 and its command line, under the names that `.ci/run` gives them. */

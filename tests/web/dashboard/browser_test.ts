@@ -2,7 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import { BrowserPage } from "../../process/browser_page.ts";
-import { Cluster } from "../../support/harness/cluster.ts";
+import { Cluster } from "../../support/harness/processes/cluster.ts";
 import { CLUSTER_STEPS } from "./cluster_steps.ts";
 import { DATA_STEPS } from "./data_steps.ts";
 import { STORE_STEPS } from "./store_steps.ts";

@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertFalse, assertLess } from "@std/assert";
 import { put } from "@raftkv/client";
 import { hrefOfKey } from "../../../web/dashboard/route.ts";
-import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { CLOSED, fill, type Steps } from "./scene.ts";
 

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertFalse, assertGreater, assertLess } from "@std/assert";
 import { type Client, connect, put } from "@raftkv/client";
-import { openRemote } from "../../support/harness/open_deno_kv.ts";
+import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { hrefOfKey } from "../../../web/dashboard/route.ts";
 import { assertAccessible } from "../../process/accessibility.ts";

@@ -1,7 +1,7 @@
 // An operator opens the dashboard after something has gone wrong.
 
 import { assert, assertEquals, assertFalse, assertLess, assertMatch } from "@std/assert";
-import { Cluster } from "../../support/harness/cluster.ts";
+import { Cluster } from "../../support/harness/processes/cluster.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";

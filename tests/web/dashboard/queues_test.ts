@@ -5,7 +5,7 @@ import { openKv } from "@raftkv/denokv";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
-import { drain, failAll } from "../../support/failed_messages.ts";
+import { drain, failAll } from "../../support/client/failed_messages.ts";
 import { needs } from "../../support/needs.ts";
 import { CLOSED } from "./scene.ts";
 

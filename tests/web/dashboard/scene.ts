@@ -2,8 +2,8 @@
 
 import { put } from "@raftkv/client";
 import type { BrowserPage } from "../../process/browser_page.ts";
-import type { Cluster } from "../../support/harness/cluster.ts";
-import type { ServedNode } from "../../support/harness/served_node.ts";
+import type { Cluster } from "../../support/harness/processes/cluster.ts";
+import type { ServedNode } from "../../support/harness/processes/served_node.ts";
 
 /** The parts that a step of the browser test works with. */
 export interface Scene {

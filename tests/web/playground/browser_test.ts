@@ -8,7 +8,7 @@ import { serveFolder, writeFolder } from "../../../tools/page/static_folder.ts";
 import { failureLines } from "../../../tools/sim/text.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
-import { Cluster } from "../../support/harness/cluster.ts";
+import { Cluster } from "../../support/harness/processes/cluster.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { needs } from "../../support/needs.ts";
 import { LESSON_STEPS } from "./lesson_steps.ts";

@@ -2,7 +2,7 @@
 
 import type { Exempt, Mutant } from "../mutant.ts";
 
-const OUTAGE = "client/outage_test.ts";
+const OUTAGE = "client/lease/outage_test.ts";
 
 /** All of them. */
 export const CLIENT: readonly Mutant[] = [
@@ -63,7 +63,7 @@ export const CLIENT: readonly Mutant[] = [
     replacement: "    if (this.#holds.size > 1_000) {",
     killer: {
       harness: "test",
-      file: "client/watch_test.ts",
+      file: "client/watch/watch_test.ts",
       name: "a write waits until the watch that was asked for before it has begun",
     },
   },
@@ -87,7 +87,7 @@ export const CLIENT: readonly Mutant[] = [
     replacement: "",
     killer: {
       harness: "test",
-      file: "client/watch_test.ts",
+      file: "client/watch/watch_test.ts",
       name: "what a client writes before a slow node has taken its watch is told all the same",
     },
   },

@@ -11,7 +11,7 @@ import {
 } from "../../../../cli/commands/cluster/node_report.ts";
 import { planCluster } from "../../../../cli/commands/cluster/plan.ts";
 import { UsageError } from "../../../../cli/failures.ts";
-import { FakeCluster } from "../../../client/fake_cluster.ts";
+import { FakeCluster } from "../../../support/client/fake_cluster.ts";
 import { FakeSpawner } from "../../fake_process.ts";
 import { FakeSurroundings } from "../../fake_surroundings.ts";
 import { parseCommandLine } from "../../parse.ts";

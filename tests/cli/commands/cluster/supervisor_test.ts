@@ -5,7 +5,7 @@ import {
   ClusterFailed,
   Supervisor,
 } from "../../../../cli/commands/cluster/supervisor.ts";
-import { VirtualTime } from "../../../client/virtual_time.ts";
+import { VirtualTime } from "../../../support/client/virtual_time.ts";
 import { type FakeProcess, FakeSpawner } from "../../fake_process.ts";
 
 const CRASH = { code: 139, signal: "SIGSEGV" };

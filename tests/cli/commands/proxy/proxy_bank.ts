@@ -4,10 +4,10 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { openKv } from "@raftkv/denokv";
-import { Cluster } from "../../../support/harness/cluster.ts";
+import { Cluster } from "../../../support/harness/processes/cluster.ts";
 import { until } from "../../../support/harness/until.ts";
-import { openRemote } from "../../../support/harness/open_deno_kv.ts";
-import { startProxy } from "../../../support/harness/proxy_process.ts";
+import { openRemote } from "../../../support/harness/protocols/open_deno_kv.ts";
+import { startProxy } from "../../../support/harness/processes/proxy_process.ts";
 
 const ACCOUNTS = [0, 1, 2, 3, 4, 5].map((number) => ["account", number]);
 const COUNTER = ["counter"];

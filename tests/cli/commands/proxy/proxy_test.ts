@@ -11,7 +11,7 @@ import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts
 import { FakeSurroundings, raftkv } from "../../fake_surroundings.ts";
 import { Ports } from "../../../support/harness/ports.ts";
 import { until } from "../../../support/harness/until.ts";
-import { openRemote } from "../../../support/harness/open_deno_kv.ts";
+import { openRemote } from "../../../support/harness/protocols/open_deno_kv.ts";
 
 const WRITE = "/deno/default/atomic_write";
 

@@ -13,7 +13,7 @@ import { LISTENER_LIMITS } from "../../../../server/listener/options.ts";
 import { http2Fetch } from "../../../../client/kv_connect/http2_fetch.ts";
 import { transportOf } from "../../../../client/connection/transport.ts";
 import { DirectConnections } from "../../../../cli/connect/client_transport.ts";
-import { ok } from "../../../support/harness/raw_http.ts";
+import { ok } from "../../../support/harness/protocols/raw_http.ts";
 import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
 import { shell } from "../../../deploy/namespaces.ts";
 import { needs } from "../../../support/needs.ts";

@@ -14,7 +14,7 @@ import { decode, encodeInPieces } from "../../../../server/etcd/protocol/protobu
 import { type MessageName, MESSAGES } from "../../../../server/etcd/protocol/schema.ts";
 import { GrpcError } from "../../../../server/etcd/protocol/status.ts";
 import { systemHost } from "../../../../server/host/system_host.ts";
-import { framed } from "../../../support/harness/grpc_client.ts";
+import { framed } from "../../../support/harness/protocols/grpc_client.ts";
 
 const parsed = (type: MessageType, text: string) => parseJson(type, text, systemHost.scheduler);
 

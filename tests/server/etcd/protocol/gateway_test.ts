@@ -3,7 +3,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
 import type { Call, EtcdService } from "../../../../server/etcd/protocol/service.ts";
-import { rawConnect } from "../../../support/harness/raw_http.ts";
+import { rawConnect } from "../../../support/harness/protocols/raw_http.ts";
 import { until } from "../../../support/harness/until.ts";
 import { ManualClock } from "../../../support/host.ts";
 import { endOf, ScriptedNode } from "./scripted_node.ts";

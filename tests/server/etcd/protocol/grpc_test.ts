@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import type { Call, EtcdService } from "../../../../server/etcd/protocol/service.ts";
 import { GrpcError } from "../../../../server/etcd/protocol/status.ts";
-import { framed } from "../../../support/harness/grpc_client.ts";
+import { framed } from "../../../support/harness/protocols/grpc_client.ts";
 import { until } from "../../../support/harness/until.ts";
 import { frame, PREFACE } from "../../listener/raw_http2.ts";
 import { endOf, ScriptedNode } from "./scripted_node.ts";

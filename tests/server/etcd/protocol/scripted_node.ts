@@ -18,7 +18,7 @@ import { FakeService } from "../../fake_service.ts";
 import type { Clock } from "../../../../server/host/host.ts";
 import { systemHost } from "../../../../server/host/system_host.ts";
 import { BUDGET_BYTES_MAX } from "../../../../server/config/memory_limits.ts";
-import { GrpcClient } from "../../../support/harness/grpc_client.ts";
+import { GrpcClient } from "../../../support/harness/protocols/grpc_client.ts";
 
 export class ScriptedNode implements AsyncDisposable {
   readonly service = new FakeService();

@@ -1,0 +1,29 @@
+import { assert, assertEquals } from "@std/assert";
+import { runOrThrow } from "../../../tools/run.ts";
+
+const ROOT = new URL("../../../", import.meta.url);
+
+function deno(...args: string[]): Promise<string> {
+  return runOrThrow(Deno.execPath(), args, { cwd: ROOT });
+}
+
+Deno.test("the client reaches no file but its own and what core says of the interface", async () => {
+  const { modules } = JSON.parse(await deno("info", "--json", "client/mod.ts"));
+  const names: string[] = modules.map(({ specifier }: { specifier: string }) =>
+    specifier.replace(ROOT.href, "")
+  );
+  assertEquals(names.filter((name) => !/^(?:client|core)\//.test(name)), []);
+});
+
+Deno.test("the client is under 152 KB when minified", async () => {
+  const script = await deno(
+    "bundle",
+    "--quiet",
+    "--minify",
+    "--platform",
+    "browser",
+    "client/mod.ts",
+  );
+  const bytes = new TextEncoder().encode(script).length;
+  assert(bytes > 1_000 && bytes < 152_000, `${bytes} bytes`);
+});
