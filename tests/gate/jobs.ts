@@ -1,6 +1,7 @@
 // Divides the checks and tests into jobs, each of which is one process.
 
 import { SUBTASKS } from "../../tools/task/subtasks.ts";
+import type { Tree } from "../../tools/tidy/tree.ts";
 import { SKIP_HEAVY_TESTS } from "../support/heavy.ts";
 import { SKIP_SYSTEM_TESTS, SYSTEM_TAG } from "./report.ts";
 
@@ -37,10 +38,8 @@ const FILES_PER_JOB = 20;
 /** Without the heavy tests, loading takes an even larger share. */
 const FILES_PER_QUICK_JOB = 40;
 
-/** Folders with long system tests. They start first, in small jobs, so that all cores end together. */
-const LONG_FOLDER =
-  /^tests\/(?:compat|deploy|docs|process|server\/etcd\/programs|sim|storage|tools|web)\b/;
-const FILES_PER_LONG_JOB = 4;
+/** A test file that imports this module declares system tests. */
+const NEEDS = '/support/needs.ts"';
 
 /** The checks of `test:system`: each of them checks most types once more. */
 const SLOW_CHECKS = ["snippets", "packages"];
@@ -52,12 +51,12 @@ export function checkJobs({ ok, system }: Selection): Job[] {
     .map(([name, [, command]]) => ({ name: `check ${name}`, args: command.split(" ") }));
 }
 
-/** Returns jobs that run each test file among `paths` once, except those of `tests/long`. */
-export function testJobs(paths: Iterable<string>, { test, ok, system }: Selection): Job[] {
-  const selected = [...paths].filter((path) => /^tests\/(?!long\/).*_test\.tsx?$/.test(path));
+/** Returns jobs that run each test file of the tree once, except those of `tests/long`. */
+export function testJobs(tree: Tree, { test, ok, system }: Selection): Job[] {
+  const selected = new Map([...tree].filter(([path]) => /^tests\/(?!long\/).*_test\.tsx?$/.test(path)));
   const filter = test || ok ? [] : ["--filter", SYSTEM_TAG];
   const isQuick = !ok && !system;
-  const filesPerJob = isQuick ? FILES_PER_QUICK_JOB : FILES_PER_JOB;
+  const filesPerJob = ok ? FILES_PER_JOB : FILES_PER_QUICK_JOB;
   return batchesOf(selected, { system, filesPerJob }).map(({ name, files }) => ({
     name,
     args: ["test", ...TEST_FLAGS, ...filter, LOADER],
@@ -69,25 +68,25 @@ export function testJobs(paths: Iterable<string>, { test, ok, system }: Selectio
   }));
 }
 
-/** Divides test files by their folders below `tests/`, and large folders into equal parts. */
+/**
+ * Divides test files by their folders below `tests/`, and large folders into equal parts. If system
+ * tests run, each file that declares some is a job of its own, and so has a time of its own.
+ */
 export function batchesOf(
-  paths: readonly string[],
+  files: Tree,
   { system, filesPerJob = FILES_PER_JOB }: {
     readonly system: boolean;
     readonly filesPerJob?: number;
   },
 ): Batch[] {
-  const longFolderOf = (path: string) => system ? LONG_FOLDER.exec(path)?.[0] : undefined;
-  const isLong = (path: string) => longFolderOf(path) !== undefined;
-  const folders = Map.groupBy(
-    paths.toSorted().sort((a, b) => Number(isLong(b)) - Number(isLong(a))),
-    (path) => longFolderOf(path) ?? path.split("/", 2).join("/"),
+  const groups = Map.groupBy(
+    [...files.keys()].sort(),
+    (path) => system && files.get(path)!.includes(NEEDS) ? path : path.split("/", 2).join("/"),
   );
-  return [...folders].flatMap(([folder, all]) => {
-    const size = isLong(folder) ? FILES_PER_LONG_JOB : filesPerJob;
-    const parts = Map.groupBy(all, (_, index) => index % Math.ceil(all.length / size));
+  return [...groups].flatMap(([name, all]) => {
+    const parts = Map.groupBy(all, (_, index) => index % Math.ceil(all.length / filesPerJob));
     return Array.from(parts, ([index, files]) => ({
-      name: parts.size === 1 ? folder : `${folder} (${index + 1} of ${parts.size})`,
+      name: parts.size === 1 ? name : `${name} (${index + 1} of ${parts.size})`,
       files,
     }));
   });

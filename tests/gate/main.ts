@@ -3,18 +3,20 @@
 import { checkJobs, type Job, testJobs } from "./jobs.ts";
 import { Runner } from "./runner.ts";
 import { RUNTIME_TESTS, whyNoRuntimeTests } from "./runtime_faults.ts";
+import { readTimes, timesFileOf, writeTimes } from "./times.ts";
 import { CHECKOUT } from "../support/harness/checkout.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { SUBTASKS } from "../../tools/task/subtasks.ts";
+import type { Tree } from "../../tools/tidy/tree.ts";
 import { oldTestJobs } from "../compat/old_tests/jobs.ts";
 import { unlessCoveredBy } from "../compat/old_tests/plan.ts";
 import { unpackLastReleases, whyNoReleases } from "../compat/old_tests/releases.ts";
 import { readCheckout } from "../compat/old_tests/workspace.ts";
 
-const WORDS = ["test", "ok", "test:system", "test:endurance", "--require-installed"];
+const WORDS = ["test", "ok", "test:system", "test:endurance", "--require-installed", "--measure"];
 
 if (!Deno.args.every((arg) => WORDS.includes(arg))) {
-  console.error("Usage: deno task test [ok] [test:system] [test:endurance] [--require-installed]");
+  console.error("Usage: deno task test [ok] [test:system] [test:endurance] [--require-installed] [--measure]");
   console.error("To run the tests of one file or folder: deno task test:only PATH");
   Deno.exit(2);
 }
@@ -28,11 +30,14 @@ using scratch = new TemporaryDirectory();
 if (!selection.ok && !selection.system) {
   console.log("Leaving the static checks and the heavy tests to deno task ok");
 }
-await runner.run([
+const jobs = [
   ...checkJobs(selection),
-  ...testJobs(pathsForThisDeno(), selection),
-  ...selection.system ? jobsOfLastReleases() : [],
-]);
+  ...testJobs(filesForThisDeno(), selection),
+  ...selection.system ? jobsOfLastRelease() : [],
+];
+const timesFile = timesFileOf(selection);
+if (has("--measure")) writeTimes(timesFile, await runner.measure(jobs));
+else await runner.run(jobs, readTimes(timesFile));
 // These tests need idle cores.
 if (has("test:endurance")) {
   for (const name of ["endurance", "lasting"] as const) {
@@ -41,26 +46,24 @@ if (has("test:endurance")) {
 }
 Deno.exitCode = runner.finish();
 
-function pathsForThisDeno(): Iterable<string> {
+function filesForThisDeno(): Tree {
   const reason = whyNoRuntimeTests(Deno.version.deno, {
     isStrict: has("--require-installed"),
     os: Deno.build.os,
   });
-  if (reason === null) return product.tree.keys();
+  if (reason === null) return product.tree;
   runner.skip(RUNTIME_TESTS, reason);
-  return product.tree.keys().filter((path) => !path.startsWith(RUNTIME_TESTS));
+  return new Map([...product.tree].filter(([path]) => !path.startsWith(RUNTIME_TESTS)));
 }
 
-function jobsOfLastReleases(): Job[] {
+function jobsOfLastRelease(): Job[] {
   const reason = whyNoReleases();
   if (reason !== null) {
-    runner.skip("the tests of the last releases", reason);
+    runner.skip("the tests of the last release", reason);
     return [];
   }
   const plan = unlessCoveredBy(product.tree);
-  // The newer release has the longer jobs, so it starts first.
-  return unpackLastReleases(scratch.path).toReversed().flatMap((release) => {
-    const { typeCheck, tests } = oldTestJobs(release, { product, plan });
-    return [typeCheck, ...tests];
-  });
+  const release = unpackLastReleases(scratch.path).at(-1)!;
+  const { typeCheck, tests } = oldTestJobs(release, { product, plan });
+  return [typeCheck, ...tests];
 }

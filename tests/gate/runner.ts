@@ -5,7 +5,9 @@
 import { Program } from "../support/harness/program.ts";
 import type { Job } from "./jobs.ts";
 import { causeOf, type Count, countOf, summaryOf } from "./report.ts";
+import { runScheduled } from "./schedule.ts";
 import { slowestOf, type Timing, timingsOf } from "./slowest.ts";
+import { cpuOfEndedChildren, type JobTime, type JobTimes } from "./times.ts";
 
 /** Ends a job that hangs; its output then shows the test. */
 const JOB_MS_MAX = 15 * 60_000;
@@ -34,20 +36,25 @@ export class Runner {
     this.#print = print;
   }
 
-  /** Starts the jobs in their order, and waits for all of them. */
-  async run(jobs: readonly Job[]): Promise<void> {
-    // Many tests wait for other processes, so two more jobs keep the cores busy.
-    const parallel = Number(Deno.env.get("DENO_JOBS")) || navigator.hardwareConcurrency + 2;
-    if (jobs.length > 1) this.#print(`Running ${jobs.length} jobs, ${parallel} at a time`);
-    const queue = [...jobs];
-    let done = 0;
-    await Promise.all(Array.from({ length: Math.max(parallel, 1) }, async () => {
-      for (let job; (job = queue.shift()) !== undefined;) {
-        const line = await this.#runJob(job);
-        const progress = `[${++done}/${jobs.length}]`;
-        this.#print(`${progress.padStart(9)} ${line}`);
-      }
-    }));
+  /** Starts the jobs by their stored times, or else in their order, and waits for all of them. */
+  run(jobs: readonly Job[], times: JobTimes = new Map()): Promise<void> {
+    return this.#runAll(jobs, { times });
+  }
+
+  /**
+   * Runs the jobs, and returns their times. Each job gets a whole slot, so that the result does not
+   * depend on the stored times. It needs Linux.
+   */
+  async measure(jobs: readonly Job[]): Promise<JobTimes> {
+    const measured = new Map<string, JobTime>();
+    let counted = cpuOfEndedChildren();
+    const onEnd = ({ name }: Job, wall: number) => {
+      const total = cpuOfEndedChildren();
+      measured.set(name, { wall, cpu: total - counted });
+      counted = total;
+    };
+    await this.#runAll(jobs, { times: new Map(), onEnd });
+    return measured;
   }
 
   /** Counts work that cannot run here as one skipped test. */
@@ -63,9 +70,33 @@ export class Runner {
     return this.#counts.some(({ failed }) => failed > 0) ? 1 : 0;
   }
 
-  /** Returns the job's line of the log. */
-  async #runJob({ name, args, repeat, ...options }: Job): Promise<string> {
-    const startedMs = performance.now();
+  async #runAll(
+    jobs: readonly Job[],
+    { times, onEnd }: { times: JobTimes; onEnd?: (job: Job, seconds: number) => void },
+  ): Promise<void> {
+    // Even busy tests wait for other processes at times, so two more jobs fill the cores.
+    const wanted = Number(Deno.env.get("DENO_JOBS")) || navigator.hardwareConcurrency + 2;
+    const slots = Math.max(wanted, 1);
+    if (jobs.length > 1) this.#print(`Running ${jobs.length} jobs, about ${slots} at a time`);
+    let done = 0;
+    const run = async (job: Job) => {
+      const startedMs = performance.now();
+      const { passed, failed } = await this.#runJob(job);
+      const seconds = (performance.now() - startedMs) / 1_000;
+      onEnd?.(job, seconds);
+      const columns = [
+        `[${++done}/${jobs.length}]`.padStart(9),
+        failed === 0 ? "ok    " : "FAILED",
+        `${passed} ok`.padStart(7),
+        `${seconds.toFixed(1)} s`.padStart(8),
+        job.name,
+      ];
+      this.#print(columns.join(" "));
+    };
+    await runScheduled(jobs, { slots, times, run });
+  }
+
+  async #runJob({ name, args, repeat, ...options }: Job): Promise<Count> {
     const env = { NO_PROXY: hostsWithoutProxy(), ...options.env };
     const program = new Program(Deno.execPath(), args, { ...options, env });
     const timer = setTimeout(() => program.signal("SIGKILL"), JOB_MS_MAX);
@@ -78,13 +109,7 @@ export class Runner {
       this.#causes.push(`${name} failed:\n${causeOf(output)}`);
     }
     this.#timings.push(...timingsOf(name, program.stdout));
-    const { passed, failed } = this.#record(name, countOf(program.stdout, ok));
-    return [
-      failed === 0 ? "ok    " : "FAILED",
-      name.padEnd(36),
-      `${passed} ok`.padStart(7),
-      `${((performance.now() - startedMs) / 1_000).toFixed(1)} s`.padStart(8),
-    ].join(" ");
+    return this.#record(name, countOf(program.stdout, ok));
   }
 
   /** Adds a count to the total, with the skips that are not allowed as failures. */

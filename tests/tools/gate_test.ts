@@ -64,8 +64,14 @@ const SYSTEM = { test: false, ok: false, system: true };
 
 Deno.test("each test file is in one job, and each check in one task", () => {
   const files = Array.from({ length: 50 }, (_, n) => `tests/${n % 2 ? "sim" : "a/b"}/${n}_test.ts`);
-  const jobs = testJobs([...files, "tests/long/a_test.ts", "tests/a/b/c.ts"], TEST);
-  assertEquals(jobs.flatMap(({ env }) => env?.TEST_FILES?.split(",")).sort(), files.sort());
+  const paths = [...files, "tests/long/a_test.ts", "tests/a/b/c.ts"];
+  const tree = new Map(paths.map((path) => [path, ""]))
+    .set("tests/sim/1_test.ts", 'import { slow } from "../support/needs.ts";');
+  for (const selection of [TEST, OK, SYSTEM]) {
+    const lists = testJobs(tree, selection).map(({ env }) => env!.TEST_FILES!);
+    assertEquals(lists.flatMap((list) => list.split(",")).sort(), files.sort());
+    assertEquals(lists.includes("tests/sim/1_test.ts"), selection === SYSTEM);
+  }
   assertEquals(
     [OK, SYSTEM].flatMap(checkJobs).map(({ name }) => name).sort(),
     Object.keys(SUBTASKS.check).map((name) => `check ${name}`).sort(),
@@ -99,7 +105,7 @@ Deno.test("the ten slowest tests are listed, without their steps", () => {
 
 /** Runs the sample tests as a job, and returns the last paragraph of the log. */
 async function summary(selection: typeof TEST, requiresInstalled = false): Promise<string[]> {
-  const job = testJobs(["tests/a_test.ts"], selection)[0]!;
+  const job = testJobs(new Map([["tests/a_test.ts", ""]]), selection)[0]!;
   const TEST_FILES = new URL("./sample_tests.ts", import.meta.url).href;
   let last = "";
   const runner = new Runner({ requiresInstalled, print: (text) => last = text });

@@ -50,7 +50,8 @@ function testJobsOf(
   { system }: { readonly system: boolean },
 ): Job[] {
   const command = `deno task test:releases --release ${commit}${system ? "" : " --quick"}`;
-  return batchesOf(tests.map(({ path }) => path), { system }).map(({ name, files }) => ({
+  const selected = new Map(tests.map(({ path }) => [path, tree.get(path)!]));
+  return batchesOf(selected, { system }).map(({ name, files }) => ({
     name: `${commit}${system ? "" : " quick"} ${name}`,
     args: ["test", ...TEST_FLAGS, "--config=deno.json", LOADER],
     env: {

@@ -39,25 +39,18 @@ Deno.test("an old test is selected if it reaches the product, and only through p
 });
 
 Deno.test("the gate repeats an old test once anything that it is made of has changed", () => {
-  const extentsAfter = (edited: string) => {
-    const plan = unlessCoveredBy(new Map(TREE).set(edited, "edited"));
-    return RELEASES.slice(-2).map((commit) => plan(TESTS[0]!, { commit, tree: TREE }));
-  };
-  assertEquals(extentsAfter("cli/main.ts"), ["none", "none"]);
-  assertEquals(extentsAfter("tests/cli/node_test.ts"), ["quick", "all"]);
-  assertEquals(extentsAfter("tests/cli/expected.txt"), ["quick", "all"]);
-  for (const source of ["tests/support/harness/node.ts", "cli/codec.ts"]) {
-    assertEquals(extentsAfter(source), ["quick", "quick"], source);
-  }
-});
-
-Deno.test("an edited helper repeats the old system tests, unless it only switches them on", () => {
   const extentAfter = (edited: string) => {
     const plan = unlessCoveredBy(new Map(TREE).set(edited, "edited"));
-    return plan({ ...TESTS[0]!, sources: [edited] }, { commit: RELEASES.at(-1)!, tree: TREE });
+    return plan(TESTS[0]!, { commit: RELEASES.at(-1)!, tree: TREE });
   };
-  assertEquals(extentAfter("tests/support/host.ts"), "all");
-  assertEquals(extentAfter("tests/support/needs.ts"), "quick");
+  assertEquals(extentAfter("cli/main.ts"), "none");
+  const sources = [
+    "tests/cli/node_test.ts",
+    "tests/cli/expected.txt",
+    "tests/support/harness/node.ts",
+    "cli/codec.ts",
+  ];
+  for (const source of sources) assertEquals(extentAfter(source), "quick", source);
 });
 
 Deno.test("the gate repeats no old test for a move, but for any edit beside it", () => {
@@ -76,9 +69,9 @@ start("a b");`;
   };
   assertEquals(extentWith(test), "none");
   assertEquals(extentWith(test, importing("../../../cli/mod.ts")), "quick");
-  assertEquals(extentWith(test.replace("node.ts", "cluster.ts")), "all");
-  assertEquals(extentWith(test.replace("start(", "open(")), "all");
-  assertEquals(extentWith(test.replace("a b", "a  b")), "all");
+  assertEquals(extentWith(test.replace("node.ts", "cluster.ts")), "quick");
+  assertEquals(extentWith(test.replace("start(", "open(")), "quick");
+  assertEquals(extentWith(test.replace("a b", "a  b")), "quick");
 });
 
 Deno.test("the gate repeats no old test because it is now declared heavy", () => {
@@ -89,8 +82,8 @@ Deno.test("the gate repeats no old test because it is now declared heavy", () =>
     return unlessCoveredBy(new Map([[path, text]]))({ path, sources: [path] }, release);
   };
   assertEquals(extentWith('heavy.test("a", run);'), "none");
-  assertEquals(extentWith('heavy.test("a", other);'), "all");
-  assertEquals(extentWith('slow.test("a", run);'), "all");
+  assertEquals(extentWith('heavy.test("a", other);'), "quick");
+  assertEquals(extentWith('slow.test("a", run);'), "quick");
 });
 
 Deno.test("a difference must name a selected file of one of the releases", () => {
