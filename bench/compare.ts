@@ -1,4 +1,4 @@
-// RaftKV, etcd and Redis side by side, on this machine, in one run: `deno task bench`.
+// RaftKV and etcd side by side, on this machine, in one run: `deno task bench`.
 
 import { parseArgs } from "@std/cli/parse-args";
 import { InProcessCluster } from "../tests/support/harness/in_process_cluster.ts";
@@ -12,7 +12,6 @@ import { idleRows } from "./compare/idle.ts";
 import { ETCD, startEtcd } from "./compare/etcd_system.ts";
 import { reportStep, requireCommit, requireProgram, versionOf } from "./compare/task.ts";
 import { startRaftKv } from "./compare/raftkv_system.ts";
-import { startRedis } from "./compare/redis_system.ts";
 import { type Table, writeResult } from "./compare/result_file.ts";
 import { APPLICATIONS, DEPLOYED, KUBERNETES, PLAIN, type Setup, SETUPS } from "./compare/setup.ts";
 import { clusterRows, type Field, memoryRows, type Scale } from "./compare/suite.ts";
@@ -20,7 +19,7 @@ import { type Row, standingTo, tableOf } from "./compare/table.ts";
 import { readFlags, usageError } from "../tools/usage_error.ts";
 import { parseInteger } from "../tools/whole_number.ts";
 
-const HELP = `RaftKV, etcd and Redis side by side: three processes each, in one run
+const HELP = `RaftKV and etcd side by side: three processes each, in one run
 
 Usage: deno task bench compare [--check | --short] [--baseline COMMIT] [--alone] [--setup NAME]
                                [--outages | --stores] [--rounds N] [--seconds N] [--kills N]
@@ -30,7 +29,7 @@ Usage: deno task bench compare [--check | --short] [--baseline COMMIT] [--alone]
                 of applications, without etcd. It exits with 1 if a row is behind
   --short       one round of a second, two kills, no large store: to see that it works
   --baseline C  a commit to compare with; for --check, the last release (${LAST_RELEASE})
-  --alone       leave etcd and Redis out
+  --alone       leave etcd out
   --setup NAME  only one table: applications, deployed (TLS and tokens), plain, distant (deployed,
                 and 1 ms from node to node), idle, memory, large, commands, etcd (its API) or
                 kubernetes
@@ -43,8 +42,8 @@ Usage: deno task bench compare [--check | --short] [--baseline COMMIT] [--alone]
   --keys N      keys of the large store, 0 for none (1000000)
   --out DIR     where result.json is written (not written if not given)
 
-Most tables need h2load. It leaves out a system that is not installed:
-apt-get install nghttp2-client etcd-server redis-server`;
+Most tables need h2load. It leaves out etcd if that is not installed:
+apt-get install nghttp2-client etcd-server`;
 
 const TASK = "bench compare";
 
@@ -142,7 +141,6 @@ async function bench(): Promise<number> {
       () => startRaftKv({ ...setup, site }, { flags: quota }),
       ...baseline ? [() => startRaftKv({ ...setup, site }, { flags: quota, baseline })] : [],
       ..."etcd" in versions ? [() => startEtcd({ ...setup, site })] : [],
-      ..."redis" in versions && setup === PLAIN ? [startRedis] : [],
     ];
     const rows: Row[] = [];
     tables.push({ setup, rows });
@@ -176,11 +174,9 @@ async function otherSystems(): Promise<Record<string, string>> {
     versions.baseline = commit;
   }
   if (flags.alone || flags.check) return versions;
-  for (const [name, program] of [["etcd", ETCD], ["redis", "redis-server"]] as const) {
-    const version = await versionOf(program);
-    if (version === null) console.error(`Without ${name}: ${program} is not installed`);
-    else versions[name] = version;
-  }
+  const version = await versionOf(ETCD);
+  if (version === null) console.error(`Without etcd: ${ETCD} is not installed`);
+  else versions.etcd = version;
   return versions;
 }
 

@@ -42,7 +42,7 @@ export const CLIENTS: Setup = {
   delayMs: 0,
 };
 
-/** The setup that Redis has, too. */
+/** The setup without TLS and tokens. */
 export const PLAIN: Setup = {
   name: "plain",
   title: "Without TLS and tokens",

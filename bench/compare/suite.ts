@@ -7,7 +7,7 @@ import { openLoop } from "./open_loop.ts";
 import { failover, handOver } from "./outage.ts";
 import { inTurn, Samples } from "./samples.ts";
 import { spreadOf } from "./statistics.ts";
-import { memoryOf, type System, type SystemName } from "./system.ts";
+import { memoryOf, type System } from "./system.ts";
 import type { Row } from "./table.ts";
 
 /** The amount of measurements. */
@@ -50,8 +50,6 @@ interface LoadMeasurement extends Measurement, Omit<Load, "seconds"> {
 /** Anything else that gives one figure of a system. */
 interface EventMeasurement extends Measurement {
   readonly unit: string;
-  /** The systems that can do it; all if absent. */
-  readonly only?: readonly SystemName[];
   /** Rounds, if they are others than those of the loads. */
   readonly rounds?: (scale: Scale) => number;
   /** Returns undefined if the system cannot do it. */
@@ -104,8 +102,6 @@ const OUTAGES: readonly EventMeasurement[] = [
   {
     work: "Leadership transfer, longest write gap (∞: a write failed)",
     unit: "ms",
-    // Redis's replicas refuse writes.
-    only: ["RaftKV", "Baseline", "etcd"],
     rounds: ({ kills }) => kills,
     measure: handOver,
   },
@@ -156,7 +152,6 @@ async function loadRows(
   for (let round = 0; round <= rounds; round++) {
     onStep(`${work}, round ${round} of ${rounds}`);
     for (const system of inTurn(systems, round)) {
-      if (load.isHttp2 && system.name === "Redis") continue;
       const times = watchThreads([(await system.leader()).pid!]);
       const result = await system.load({ ...load, seconds }).catch((error: Error) => {
         // A rate with failures in it says nothing. The other systems and rounds still count.
@@ -165,7 +160,7 @@ async function loadRows(
       if (result === undefined || round === 0) continue;
       rates.add(system.name, result.rate);
       cores.add(system.name, result.generatorCores);
-      if (system.name !== "RaftKV" && system.name !== "Baseline") continue;
+      if (system.name === "etcd") continue;
       costs.add(system.name, 1_000 * times().runningMs / (result.rate * seconds));
     }
   }
@@ -177,12 +172,11 @@ async function eventRow(
   { systems, scale, onStep }: Running,
   event: EventMeasurement,
 ): Promise<Row> {
-  const { work, only, rounds = () => scale.rounds } = event;
+  const { work, rounds = () => scale.rounds } = event;
   const figures = new Samples();
   for (let round = 1; round <= rounds(scale); round++) {
     onStep(`${work}, round ${round} of ${rounds(scale)}`);
     for (const system of inTurn(systems, round)) {
-      if (only?.includes(system.name) === false) continue;
       const figure = await event.measure(system, scale);
       if (figure !== undefined) figures.add(system.name, figure);
     }

@@ -5,7 +5,7 @@ import type { Load, LoadResult } from "./load.ts";
 import { spreadOf } from "./statistics.ts";
 
 /** The name of a system. `Baseline` is an earlier commit of RaftKV. */
-export type SystemName = "RaftKV" | "Baseline" | "etcd" | "Redis";
+export type SystemName = "RaftKV" | "Baseline" | "etcd";
 
 /** Something for each system that has it. */
 export type BySystem<T> = Readonly<Partial<Record<SystemName, T>>>;

@@ -57,12 +57,12 @@ export function hasMissedAim(row: Row): boolean {
   return row.aim !== undefined && (ratioTo("etcd", row)?.median ?? 0) < row.aim;
 }
 
-const COLUMNS: readonly SystemName[] = ["RaftKV", "Baseline", "etcd", "Redis"];
+const COLUMNS: readonly SystemName[] = ["RaftKV", "Baseline", "etcd"];
 
 /** Formats the medians, and compares RaftKV with the baseline, etcd and its aims, as Markdown. */
 export function tableOf(rows: readonly Row[]): string {
   const columns = COLUMNS.filter((column) => rows.some(({ figures }) => column in figures));
-  const others = columns.filter((column) => column === "Baseline" || column === "etcd");
+  const others = columns.filter((column) => column !== "RaftKV");
   const hasAims = rows.some(({ aim }) => aim !== undefined);
   const lines = rows.map((row) => [
     row.work,

@@ -26,23 +26,23 @@ Deno.test("A spread is the median with the least and the most", () => {
 Deno.test("Samples become a row with the spread of each column", () => {
   const [rates, cores] = [new Samples(), new Samples()];
   for (const rate of [200, 300, 400]) rates.add("RaftKV", rate);
-  rates.add("Redis", 900);
+  rates.add("etcd", 900);
   cores.add("RaftKV", 0.25);
   assertEquals(rates.row({ work: "PUT", unit: "1/s" }, cores), {
     work: "PUT",
     unit: "1/s",
     figures: {
       RaftKV: { median: 300, min: 200, max: 400 },
-      Redis: { median: 900, min: 900, max: 900 },
+      etcd: { median: 900, min: 900, max: 900 },
     },
-    rounds: { RaftKV: [200, 300, 400], Redis: [900] },
+    rounds: { RaftKV: [200, 300, 400], etcd: [900] },
     generatorCores: { RaftKV: 0.25 },
   });
 });
 
 Deno.test("A ratio needs the rounds of both systems", () => {
   assertEquals(ratioTo("etcd", ROW), { median: 3, min: 200 / 90, max: 400 / 110 });
-  assertEquals(ratioTo("Redis", ROW), null);
+  assertEquals(ratioTo("Baseline", ROW), null);
   assertEquals(ratioTo("etcd", { ...ROW, rounds: {} }), null);
 });
 
@@ -106,7 +106,7 @@ Deno.test("The default baseline is the last release", () => {
 });
 
 Deno.test("In four rounds RaftKV and its baseline follow the same systems", () => {
-  for (const others of [[], ["etcd"], ["etcd", "Redis"]]) {
+  for (const others of [[], ["etcd"]]) {
     const turns = [1, 2, 3, 4].flatMap((round) => inTurn(["RaftKV", "Baseline", ...others], round));
     const before = (own: string) =>
       turns.flatMap((name, at) => name === own ? [turns.at(at - 1)!] : [])

@@ -4,7 +4,6 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { largeStoreRows } from "../../bench/compare/bulk.ts";
 import { ETCD, startEtcd } from "../../bench/compare/etcd_system.ts";
 import { startRaftKv } from "../../bench/compare/raftkv_system.ts";
-import { startRedis } from "../../bench/compare/redis_system.ts";
 import { commandRows } from "../../bench/compare/commands.ts";
 import { etcdApiRows, kubernetesWorks } from "../../bench/compare/etcd_api.ts";
 import { idleRows } from "../../bench/compare/idle.ts";
@@ -19,7 +18,6 @@ import { needs, slow } from "../support/needs.ts";
 const SYSTEMS = [
   { name: "RaftKV", start: startRaftKv, programs: ["h2load"], count: 30 },
   { name: "etcd", start: startEtcd, programs: [ETCD, "h2load"], count: 20 },
-  { name: "Redis", start: startRedis, programs: ["redis-server"], count: 16 },
 ] as const;
 
 for (const { name, start, programs, count } of SYSTEMS) {

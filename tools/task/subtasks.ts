@@ -77,30 +77,22 @@ export const SUBTASKS = {
     ],
   },
   bench: {
-    compare: ["Compare RaftKV with etcd and Redis (the default)", "run -A bench/compare.ts"],
+    compare: ["Compare RaftKV with etcd (the default)", "run -A bench/compare.ts"],
     check: ["Tell in five minutes whether a change is slower", "run -A bench/compare.ts --check"],
     etcd: [
       "Compare RaftKV with etcd under the same loads of gRPC",
       "run -A bench/compare.ts --setup etcd",
     ],
     clients: ["Compare the client with npm's etcd3, in Deno and Node", "run -A bench/clients.ts"],
-    watches: ["Compare the cost of watches with etcd's", "run -A bench/watches.ts"],
     fleet: [
       "Count lost leases of many clients under restarts and overload, beside etcd",
       "run -A bench/fleet.ts",
     ],
     bursts: ["Check bursts of puts, and floods without a token", "run -A bench/bursts.ts"],
-    instructions: ["Count the instructions of a put and a get", "run -A bench/instructions.ts"],
     profile: ["Show where a leader under load spends its time", "run -A bench/profile.ts"],
-    failover: [
-      "Measure the pause of a Deno KV program when the leader is killed",
-      "run -A --unstable-kv bench/deno_kv_failover.ts",
-    ],
     isolation: ["Measure waits beside expensive requests", "run -A bench/isolation_bench.ts"],
     memory: ["Measure the resident memory of three nodes", "run -A bench/memory.ts"],
     large: ["Compare stores of a million keys", "run -A bench/compare.ts --setup large"],
-    sync: ["Measure raftkv sync of 1,000 and 10,000 files", "run -A bench/sync.ts"],
-    install: ["Measure the size and time of each way to install", "run -A bench/install.ts"],
   },
   record: {
     files: ["Record a release's files: COMMIT FOLDER", "run -A tests/compat/write_golden.ts"],
