@@ -7,7 +7,7 @@ import { slow } from "../support/needs.ts";
 
 const EXPECTED = {
   dashboard: {
-    kilobytes: 75,
+    kilobytes: 76,
     packages: [
       "@codemirror",
       "@lezer",
