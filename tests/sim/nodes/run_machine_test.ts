@@ -1,10 +1,7 @@
 // Whole nodes with the state machine of a program.
 
-import { slow } from "../../support/needs.ts";
 import { runSeeds } from "./run_seeds.ts";
 import { heavy } from "../../support/heavy.ts";
 
 heavy.test("the nodes of a program's own machine keep their promises", () =>
   runSeeds("machine", 1, 2));
-
-slow.test("they keep them in further seeds", () => runSeeds("machine", 3, 50));

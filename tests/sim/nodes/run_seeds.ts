@@ -1,8 +1,16 @@
-// Runs seeds of a simulator. Several files share them, so that the gate runs them in separate jobs.
+// Runs seeds of a simulator.
 
 import { assert, assertEquals } from "@std/assert";
+import type { SeedReport } from "@raftkv/sim";
 import { type SimulatorName, SIMULATORS } from "../../../tools/sim/simulators.ts";
 import { failureLines } from "../../../tools/sim/text.ts";
+
+/** Runs a seed, and fails if it breaks an invariant. */
+export async function checkSeed(simulator: SimulatorName, seed: number): Promise<SeedReport> {
+  const report = await SIMULATORS[simulator].runSeed(seed, {});
+  assert(report.violation === null, failureLines(simulator, { report, limits: {} }).join("\n"));
+  return report;
+}
 
 /** Runs the seeds, and the last of them once more: its trace must not depend on earlier runs. */
 export async function runSeeds(
@@ -14,8 +22,7 @@ export async function runSeeds(
   let answered = 0;
   let lastDigest = "";
   for (let seed = from; seed < from + count; seed++) {
-    const report = await runSeed(seed, {});
-    assert(report.violation === null, failureLines(simulator, { report, limits: {} }).join("\n"));
+    const report = await checkSeed(simulator, seed);
     answered += report.answered;
     lastDigest = report.digest;
   }

@@ -1,0 +1,22 @@
+// Seeds that have failed. Add one here when you mend its cause. A seed's run changes with the code, so
+// the cause also needs a test of its own. `deno task sim` runs new seeds.
+
+import type { SimulatorName } from "../../tools/sim/simulators.ts";
+import { slow } from "../support/needs.ts";
+import { checkSeed } from "./nodes/run_seeds.ts";
+
+// deno-fmt-ignore
+const SEEDS: readonly (readonly [SimulatorName, readonly number[]])[] = [
+  ["replicas", [
+    58, 621, 736, 1293, 4665, 7730, 8231, 8485, 8711, 15566, 15618, 16306, 20051, 22267, 24281,
+    30343, 103392, 900064, 900163,
+  ]],
+  ["nodes", [951, 50574, 7620070]],
+  ["liveness", [8700002, 8700004]],
+];
+
+for (const [simulator, seeds] of SEEDS) {
+  slow.test(`the regression seeds of the simulator "${simulator}" break no invariant`, async () => {
+    for (const seed of seeds) await checkSeed(simulator, seed);
+  });
+}
