@@ -8,7 +8,7 @@
 import type { Clock, Timer } from "../host/host.ts";
 import type { Scheduler } from "../scheduler.ts";
 import { FairQueue, ownerOf, type Sender, type Turn } from "./fair_queue.ts";
-import { BACKLOG_COST, ROUND_COST, SLICE_COST, TURN_COST_MIN } from "./limits.ts";
+import { BACKLOG_SHARE, ROUND_COST, SLICE_COST, TURN_COST_MIN } from "./limits.ts";
 
 /** The parts of a host that admission control uses. */
 export interface AdmissionHost {
@@ -19,14 +19,19 @@ export interface AdmissionHost {
 /** Asks for a turn of one connection. Returns null if its work may begin at once, and else a promise. */
 export type Admit = (cost: number) => Promise<void> | null;
 
+interface Waiting extends Turn {
+  readonly sender: Sender;
+  /** The cost without the surcharge. */
+  readonly ownCost: number;
+  readonly begin: () => void;
+}
+
 /** Admits work at once while the round has room, and otherwise by fair queueing. */
 export class Admission {
   readonly #host: AdmissionHost;
-  readonly #waiting = new FairQueue<
-    Turn & { readonly sender: Sender; readonly begin: () => void }
-  >();
-  /** The number of waiting turns of each connection. */
-  readonly #turnsOf = new WeakMap<Sender, number>();
+  readonly #waiting = new FairQueue<Waiting>();
+  /** The cost that each connection has waiting, without surcharges. */
+  readonly #backlogs = new WeakMap<Sender, number>();
   #roundCost = 0;
   /** Ends the round. */
   #timer: Timer | null = null;
@@ -48,11 +53,13 @@ export class Admission {
       return null;
     }
     if (this.#waiting.isEmpty) scheduler.defer(this.#slice, "prompt");
-    const turns = this.#turnsOf.get(sender) ?? 0;
-    this.#turnsOf.set(sender, turns + 1);
-    if (turns > 0) cost += BACKLOG_COST;
+    const backlog = this.#backlogs.get(sender) ?? 0;
+    this.#backlogs.set(sender, backlog + cost);
+    const surcharge = BACKLOG_SHARE * Math.min(backlog, SLICE_COST);
     const owner = ownerOf(sender);
-    return new Promise((begin) => this.#waiting.add({ owner, cost, sender, begin }));
+    return new Promise((begin) =>
+      this.#waiting.add({ owner, cost: cost + surcharge, ownCost: cost, sender, begin })
+    );
   }
 
   /** Ends the timer. Work that waits still gets its turn. */
@@ -69,7 +76,7 @@ export class Admission {
   readonly #slice = (): void => {
     for (let cost = 0, turn; cost < SLICE_COST && (turn = this.#waiting.take());) {
       cost += turn.cost;
-      this.#turnsOf.set(turn.sender, this.#turnsOf.get(turn.sender)! - 1);
+      this.#backlogs.set(turn.sender, this.#backlogs.get(turn.sender)! - turn.ownCost);
       turn.begin();
     }
     if (!this.#waiting.isEmpty) this.#host.scheduler.defer(this.#slice, "prompt");

@@ -26,8 +26,11 @@ export const SLICE_COST = REQUESTS_IN_A_TURN * REQUEST_COST;
 export const ROUND_COST = 6 * SLICE_COST;
 /** The least that a turn counts in a round. */
 export const TURN_COST_MIN = REQUEST_COST;
-/** The surcharge for a connection that waits already. Its requests then gather, and share a read. */
-export const BACKLOG_COST = SLICE_COST / 8;
+/**
+ * A connection pays this share of the cost that it has waiting as a surcharge. The requests of a busy
+ * connection then gather, and share a read.
+ */
+export const BACKLOG_SHARE = 1 / 8;
 /** Deno 2.9 completes this many reads and writes in a round. */
 const RUNTIME_OPERATIONS_MAX = 128;
 
@@ -36,6 +39,10 @@ invariant(
   "a round leaves no backlog of reads",
 );
 invariant(SLICE_COST / READ_COST <= RUNTIME_OPERATIONS_MAX, "a slice leaves no backlog of reads");
+invariant(
+  READ_COST + BACKLOG_SHARE * REQUEST_COST < REQUEST_COST / 2,
+  "a connection whose watch waits can bring a renewal before the watches of a crowd begin",
+);
 invariant(HANDSHAKE_COST <= SLICE_COST, "a handshake fits in a slice");
 
 // Requests under way.

@@ -1,5 +1,5 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { ROUND_COST, SLICE_COST } from "../../../server/flow/limits.ts";
+import { READ_COST, REQUEST_COST, ROUND_COST, SLICE_COST } from "../../../server/flow/limits.ts";
 import { Admission } from "../../../server/flow/mod.ts";
 import { ManualClock } from "../../support/host.ts";
 
@@ -63,6 +63,18 @@ Deno.test("a connection whose requests wait is read after an idle one of its tok
   void subject.admission.admit(idle, 1)!.then(() => order.push("idle"));
   await subject.slices();
   assertEquals(order, ["idle", "busy"]);
+});
+
+Deno.test("a connection with one waiting request is read before the requests of a crowd", async () => {
+  const subject = new Subject().fillRound();
+  const crowd = Array.from({ length: 1_000 }, () => ({ ...APP }));
+  const order: string[] = [];
+  for (const client of crowd) {
+    void subject.admission.admit(client, REQUEST_COST)!.then(() => order.push("watch"));
+  }
+  void subject.admission.admit(crowd.at(-1)!, READ_COST)!.then(() => order.push("renewal"));
+  await subject.slices();
+  assertEquals(order.indexOf("renewal"), 0);
 });
 
 Deno.test("work that comes while other work waits takes its turn, also in a new round", async () => {
