@@ -22,7 +22,7 @@ import { InProcessCluster } from "../tests/support/harness/in_process_cluster.ts
 import { usageError } from "../tools/usage_error.ts";
 import { BURST_ROWS } from "./bursts/burst_rows.ts";
 import { FLOOD_ROWS } from "./bursts/flood_rows.ts";
-import type { Row, Verdict } from "./bursts/row.ts";
+import type { Row, RowResult } from "./bursts/row.ts";
 import { bundleCheckout, BUNDLER, startStage } from "./bursts/stage.ts";
 import { interruption, listenForSignals } from "./fleet/interruption.ts";
 import { exitIfHelpIsWanted } from "./help.ts";
@@ -68,7 +68,7 @@ async function bench(rows: readonly Row[]): Promise<number> {
   for (const [conditions, group] of Map.groupBy(rows, (row) => row.conditions)) {
     await using stage = await startStage(conditions, { site, bundle });
     for (const { name, run } of group) {
-      const { figures, faults } = await run(stage).catch(verdictOfError);
+      const { figures, faults } = await run(stage).catch(resultOfError);
       if (faults.length > 0) failed += 1;
       const mark = faults.length > 0 ? "FAIL" : "ok  ";
       console.log(`${mark} ${name.padEnd(width)}  ${[figures, ...faults].join("; ")}`);
@@ -78,7 +78,7 @@ async function bench(rows: readonly Row[]): Promise<number> {
   return failed > 0 ? 1 : 0;
 }
 
-function verdictOfError(error: unknown): Verdict {
+function resultOfError(error: unknown): RowResult {
   interruption.throwIfAborted();
   return { figures: "not measured", faults: [`${error}`] };
 }

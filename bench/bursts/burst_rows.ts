@@ -1,7 +1,7 @@
 // The rows of bursts.
 
 import { type Burst, faultsOf, longestMsOf, sendBurst } from "./burst.ts";
-import type { Row, Verdict } from "./row.ts";
+import type { Row, RowResult } from "./row.ts";
 import type { Conditions, Stage } from "./stage.ts";
 
 const NEAR_QUICK: Conditions = { roundTripMs: 0, syncMs: 0, isSecure: false };
@@ -48,7 +48,7 @@ function rowOf(conditions: Conditions, burst: Burst): Row {
 }
 
 /** Times a burst, and repeats it with little more than that time. */
-async function runTight(stage: Stage): Promise<Verdict> {
+async function runTight(stage: Stage): Promise<RowResult> {
   const url = await followerUrlOf(stage);
   for (let attempt = 1;; attempt++) {
     const timed = await sendBurst(url, { ...TIGHT_BURST, timeoutMs: 20_000 });

@@ -9,7 +9,7 @@ import { runningMsOf } from "../fleet/linux.ts";
 import { StoreReader } from "../fleet/store_reader.ts";
 import type { FloodCounts, FloodSettings } from "./flood_program.ts";
 import { FLOODS } from "./floods.ts";
-import type { Row, Verdict } from "./row.ts";
+import type { Row, RowResult } from "./row.ts";
 import type { Conditions, Stage } from "./stage.ts";
 
 const PROGRAM = fileURLToPath(new URL("./flood_program.ts", import.meta.url));
@@ -32,7 +32,7 @@ export const FLOOD_ROWS: readonly Row[] = Object.keys(FLOODS).flatMap((name) =>
 async function runFlood(
   { system, site }: Stage,
   shape: Pick<FloodSettings, "name" | "connections">,
-): Promise<Verdict> {
+): Promise<RowResult> {
   const leader = await system.leader();
   const { url } = leader;
   const ca = site.read("ca.crt");

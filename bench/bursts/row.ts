@@ -3,7 +3,7 @@
 import type { Conditions, Stage } from "./stage.ts";
 
 /** The result of a row, which fails if it has a fault. */
-export interface Verdict {
+export interface RowResult {
   readonly figures: string;
   readonly faults: readonly string[];
 }
@@ -12,5 +12,5 @@ export interface Verdict {
 export interface Row {
   readonly name: string;
   readonly conditions: Conditions;
-  readonly run: (stage: Stage) => Promise<Verdict>;
+  readonly run: (stage: Stage) => Promise<RowResult>;
 }

@@ -5,7 +5,7 @@ import type { Find, SearchOptions } from "./find_violation.ts";
 import { editsOf, type Killer, type Mutant } from "./mutant.ts";
 
 /** Result of a mutant. `wrong`: something was found, but not what must be. */
-export interface Verdict {
+export interface MutantResult {
   readonly mutant: Mutant;
   readonly kind: "killed" | "alive" | "wrong";
   /** The rule, or the test, that named it; else what happened instead. */
@@ -18,13 +18,13 @@ export interface Verdict {
 /** Copy of the repository into which a mutant is put. */
 export type Workspace = Pick<Copy, "misfit" | "with" | "deno">;
 
-type MutantResult = Pick<Verdict, "kind" | "by" | "after">;
+type Finding = Pick<MutantResult, "kind" | "by" | "after">;
 
 /** Longest time that anything may take: an endless loop finds no bug. */
 const LIMIT_MS = 300_000;
 
 /** Kills a mutant, or fails to. */
-export async function kill(mutant: Mutant, copy: Workspace): Promise<Verdict> {
+export async function kill(mutant: Mutant, copy: Workspace): Promise<MutantResult> {
   const startMs = performance.now();
   const misfit = await copy.misfit(editsOf(mutant));
   if (misfit !== null) {
@@ -39,7 +39,7 @@ export async function kill(mutant: Mutant, copy: Workspace): Promise<Verdict> {
 async function killBySearch(
   { options, mutant }: { readonly mutant: Mutant; readonly options: SearchOptions },
   copy: Workspace,
-): Promise<MutantResult> {
+): Promise<Finding> {
   const found = await copy.with(editsOf(mutant), () => send(options, copy));
   if (found === null) return { kind: "alive", by: "nothing", after: null };
   if (typeof found === "string") return { kind: "wrong", by: found, after: null };
@@ -73,7 +73,7 @@ async function send(options: SearchOptions, copy: Workspace): Promise<Find | str
   return outcome.success ? JSON.parse(line) as Find | null : `it crashed: ${firstLine(outcome)}`;
 }
 
-async function killByTest(mutant: Mutant, copy: Workspace): Promise<MutantResult> {
+async function killByTest(mutant: Mutant, copy: Workspace): Promise<Finding> {
   const { killer } = mutant;
   if (killer.harness !== "test") throw new TypeError("Cannot run a test: The killer is none");
   const by = `${killer.file}: ${killer.name}`;

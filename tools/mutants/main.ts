@@ -4,7 +4,7 @@
 import { parseArgs } from "@std/cli/parse-args";
 import { Copy } from "./copy.ts";
 import { FAMILIES } from "./families.ts";
-import { kill, type Verdict } from "./kill.ts";
+import { kill, type MutantResult } from "./kill.ts";
 import type { Mutant } from "./mutant.ts";
 import { choose, tenthOf } from "./choice.ts";
 import { lineOf, markdownOf } from "./report.ts";
@@ -46,28 +46,28 @@ else Deno.exit(await killAll(chosen) ? 0 : 1);
 
 /** Tries all of them; returns whether each was killed by what must kill it. */
 async function killAll(mutants: readonly Mutant[]): Promise<boolean> {
-  const verdicts: Verdict[] = [];
+  const results: MutantResult[] = [];
   const left = [...mutants];
   const work = async () => {
     await using copy = await Copy.make();
     for (let next = left.shift(); next !== undefined; next = left.shift()) {
-      const verdict = await kill(next, copy);
-      verdicts.push(verdict);
-      console.log(`${String(verdicts.length).padStart(3)}/${mutants.length} ${lineOf(verdict)}`);
+      const result = await kill(next, copy);
+      results.push(result);
+      console.log(`${String(results.length).padStart(3)}/${mutants.length} ${lineOf(result)}`);
     }
   };
   await Promise.all(Array.from({ length: jobs }, work));
-  const survivors = verdicts.filter(({ kind }) => kind !== "killed");
-  console.log(`${verdicts.length - survivors.length} of ${verdicts.length} killed`);
-  for (const verdict of survivors) console.log(lineOf(verdict));
-  if (flags.write) await write(verdicts);
+  const survivors = results.filter(({ kind }) => kind !== "killed");
+  console.log(`${results.length - survivors.length} of ${results.length} killed`);
+  for (const result of survivors) console.log(lineOf(result));
+  if (flags.write) await write(results);
   return survivors.length === 0;
 }
 
 /** Writes the results to a page under dist/. */
-async function write(verdicts: readonly Verdict[]): Promise<void> {
+async function write(results: readonly MutantResult[]): Promise<void> {
   const path = new URL("../../dist/mutants.md", import.meta.url);
   await Deno.mkdir(new URL(".", path), { recursive: true });
-  await Deno.writeTextFile(path, markdownOf(FAMILIES, verdicts));
+  await Deno.writeTextFile(path, markdownOf(FAMILIES, results));
   console.log("The results are in dist/mutants.md");
 }

@@ -1,28 +1,28 @@
 // Results of the mutants, as lines and as a Markdown page.
 
 import type { Families } from "./families.ts";
-import type { Verdict } from "./kill.ts";
+import type { MutantResult } from "./kill.ts";
 import type { Mutant } from "./mutant.ts";
 
-/** Returns one verdict as a line. */
-export function lineOf({ after, by, kind, mutant, seconds }: Verdict): string {
+/** Returns one result as a line. */
+export function lineOf({ after, by, kind, mutant, seconds }: MutantResult): string {
   const count = after === null ? "" : ` after ${after}`;
-  const result = { killed: "killed", alive: "ALIVE ", wrong: "WRONG " }[kind];
-  return `${result} ${mutant.row}: ${mutant.bug} (${by}${count}, ${seconds.toFixed(1)} s)`;
+  const label = { killed: "killed", alive: "ALIVE ", wrong: "WRONG " }[kind];
+  return `${label} ${mutant.row}: ${mutant.bug} (${by}${count}, ${seconds.toFixed(1)} s)`;
 }
 
 /** Returns the results as a Markdown page, with a table for each family. */
-export function markdownOf(families: Families, verdicts: readonly Verdict[]): string {
-  const killed = verdicts.filter(({ kind }) => kind === "killed").length;
+export function markdownOf(families: Families, results: readonly MutantResult[]): string {
+  const killed = results.filter(({ kind }) => kind === "killed").length;
   const lines = [
     "# Mutants",
     "",
-    `**${killed} of ${verdicts.length} killed.** _Took_ counts seeds of the simulator or events of`,
+    `**${killed} of ${results.length} killed.** _Took_ counts seeds of the simulator or events of`,
     "the explorer.",
   ];
   for (const { title, mutants, excused } of Object.values(families)) {
     lines.push("", `## ${title}`, "", "| row | bug | found by | took |", "| - | - | - | - |");
-    for (const mutant of mutants) lines.push(rowOf(mutant, verdicts));
+    for (const mutant of mutants) lines.push(rowOf(mutant, results));
     const tested = mutants.flatMap(({ bug, killer, row }) => {
       return killer.harness === "test" && killer.why !== undefined
         ? [`- ${row}, ${bug}: ${killer.why}`]
@@ -35,13 +35,13 @@ export function markdownOf(families: Families, verdicts: readonly Verdict[]): st
   return lines.join("\n") + "\n";
 }
 
-function rowOf(mutant: Mutant, verdicts: readonly Verdict[]): string {
-  const verdict = verdicts.find((each) => each.mutant === mutant);
-  const [found, took] = verdict === undefined ? ["**not tried**", ""] : cellsOf(verdict);
+function rowOf(mutant: Mutant, results: readonly MutantResult[]): string {
+  const result = results.find((each) => each.mutant === mutant);
+  const [found, took] = result === undefined ? ["**not tried**", ""] : cellsOf(result);
   return `| ${mutant.row} | ${mutant.bug} | ${found} | ${took} |`;
 }
 
-function cellsOf({ after, by, kind, mutant }: Verdict): [found: string, took: string] {
+function cellsOf({ after, by, kind, mutant }: MutantResult): [found: string, took: string] {
   const { harness } = mutant.killer;
   const found = kind === "killed" ? `${HARNESSES[harness]}: ${by}` : `**${kind}**: ${by}`;
   const unit = harness === "explore" ? "event" : "seed";
