@@ -81,6 +81,16 @@ export const GUARANTEES: Readonly<Record<string, readonly [Evidence, ...Evidence
   "Bookmarked": [["I27", "a bookmark tells of revisions that were not looked at"]],
   "Bounded": [["test", "a node keeps a view of every compaction"]],
   "Watches": [["test", "a compaction ends a watch that had caught up"]],
+  "The TypeScript client": [["I21", "a write that times out with an open attempt"]],
+  "Slow and failed nodes": [
+    ["I87", "a client ends an attempt when it is overdue"],
+    ["test", "a client stays with a node that is cut off behind a proxy"],
+  ],
+  "A change of store": [
+    ["I61", "a client tells stores apart by the cluster id alone"],
+    ["test", "a client leaves a store that has a quorum"],
+  ],
+  "Connections": [["I78", "a client keeps the member list of its start"]],
   "Assumptions": [["I72", "a snapshot of another history replaces the last copy"]],
   "Clocks": [
     ["I28", "leases count by the system clock"],
