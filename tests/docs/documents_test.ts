@@ -1,4 +1,5 @@
 // Every code block of the documents and of the docstrings is run, as a reader would run it.
+// So are the examples in Python and Go.
 // A block marked `sh ignore` is left to guide_commands_test.ts or tests/deploy.
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
@@ -8,14 +9,14 @@ import { parseCommandLine } from "../cli/parse.ts";
 import { type Block, blocksOf, commandsOf, isFragment } from "../support/harness/code_blocks.ts";
 import { COMMANDS, PROGRAMS } from "./expected.ts";
 import { checkProgram } from "./run_program.ts";
-import { RUNNERS } from "./runners.ts";
+import { RUNNERS, scriptsOf } from "./runners.ts";
 import { DocumentsStage } from "./stage.ts";
 import { needs } from "../support/needs.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 const TREE = readTree(ROOT);
 // tests/client/package/examples_test.ts runs the examples of the client's methods.
-const BLOCKS = blocksOf(TREE).filter((each) =>
+const BLOCKS = [...blocksOf(TREE), ...scriptsOf(TREE)].filter((each) =>
   !each.document.startsWith("client/") || !isFragment(each)
 );
 const of = (language: string) =>
@@ -29,7 +30,7 @@ Deno.test("every block says what it is: a program, commands, or text that is nei
 });
 
 Deno.test("what is expected of a block is expected of one that is there", () => {
-  for (const { document, has } of PROGRAMS) {
+  for (const { document, has = "" } of PROGRAMS) {
     const meant = BLOCKS.filter((each) => each.document === document && each.text.includes(has));
     assertEquals(meant.length, 1, `${document}: ${has}`);
   }

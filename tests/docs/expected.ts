@@ -2,12 +2,12 @@
 // which run elsewhere. A program that is not listed here prints nothing. Every block ends with
 // success.
 
-/** Expectations for a TypeScript program. */
+/** Expectations for a program. */
 export interface ExpectedProgram {
-  /** The document that contains it. */
+  /** The document that contains it, or its file in `examples/`. */
   readonly document: string;
-  /** Text that occurs in no other block of the document. */
-  readonly has: string;
+  /** Text that occurs in no other block of the document. A file needs none. */
+  readonly has?: string;
   /** Its whole output, until it is ended if it runs forever; nothing by default. */
   readonly prints?: RegExp;
   /** A key that it writes, or the prefix of one. */
@@ -71,20 +71,17 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
     prints: /^http:\/\/10\.0\.0\.7:8080\n$/,
   },
   {
-    document: "docs/http.md",
-    has: "def states(",
+    document: "examples/http_mirror.py",
     prints: /^\{'config\/version': 4\}\n$/,
     isEndless: true,
   },
   {
-    document: "docs/http.md",
-    has: "import uuid",
+    document: "examples/http_client.py",
     prints: /^postgres\.internal\n\d+\n$/,
     leaves: "db.host",
   },
   {
-    document: "docs/http.md",
-    has: "package main",
+    document: "examples/http_client.go",
     prints: /^postgres\.internal <nil>\n$/,
     leaves: "db.host",
   },

@@ -53,11 +53,6 @@ const ELSEWHERE: readonly (Commands & { readonly by: { file: string; says: strin
     by: { file: "tests/examples/long_lived.ts", says: 'has: "app.token"' },
   },
   {
-    document: "docs/guides/client.md",
-    has: "openStore(",
-    by: { file: "tests/docs/node_store_test.ts", says: "A store for tests" },
-  },
-  {
     document: "docs/guides/embedding.md",
     has: "join:",
     by: { file: "tests/server/embed/growth_test.ts", says: "Grow from one node" },

@@ -1,8 +1,8 @@
-// The store for tests of the client's guide, under Node's test runner.
+// The example of a store for tests, under Node's test runner.
 
 import { assertEquals, assertMatch } from "@std/assert";
 import { runOrThrow } from "../../tools/run.ts";
-import { CHECKOUT, readBlocks } from "../support/harness/checkout.ts";
+import { CHECKOUT, read } from "../support/harness/checkout.ts";
 import { Program } from "../support/harness/program.ts";
 import { MAIN } from "../support/harness/processes/served_node.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
@@ -13,7 +13,7 @@ const CLIENT = "node_modules/@raftkv/client";
 
 needs("node").test("each test in Node gets an empty store, and the run ends", async () => {
   using project = new TemporaryDirectory();
-  const [text = ""] = readBlocks("docs/guides/client.md", "A store for tests");
+  const text = read("examples/store_for_tests.mjs");
   // The second visit is the first only in a store of its own.
   const file = project.write("visits.test.mjs", `${text}\n${text.slice(text.indexOf("\ntest("))}`);
   const bundle = ["bundle", "--quiet", "--output", `${project.path}/${CLIENT}/index.js`];

@@ -13,7 +13,9 @@ export async function checkProgram(
     readonly run: (enough: Enough | undefined) => Promise<Ran>;
   },
 ): Promise<void> {
-  const known = PROGRAMS.find((each) => each.document === document && text.includes(each.has));
+  const known = PROGRAMS.find((each) =>
+    each.document === document && text.includes(each.has ?? "")
+  );
   const { prints = /^$/, leaves, isEndless } = known ?? {};
   if (leaves !== undefined) await stage.kv.deleteRange({ prefix: leaves });
   const hasLeft = async () => leaves === undefined || await stage.kv.count({ prefix: leaves }) > 0;

@@ -14,8 +14,8 @@ type Named = Running & { readonly name: string };
 Deno.test("every long-lived program of the manual has a row for the events", () => {
   const examples = Array.from(Deno.readDirSync(`${CHECKOUT}examples`))
     .map(({ name }) => `examples/${name}`).filter((path) => !SHORT_LIVED.includes(path));
-  const blocks = PROGRAMS.filter(({ isEndless }) => isEndless).map(nameOf);
-  assertEquals(ROWS.map(nameOf).sort(), [...examples, ...blocks].sort());
+  const endless = PROGRAMS.filter(({ isEndless }) => isEndless).map(nameOf);
+  assertEquals(ROWS.map(nameOf).sort(), [...new Set([...examples, ...endless])].sort());
 });
 
 needs(LINUX, "python3").test(

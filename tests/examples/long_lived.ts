@@ -35,7 +35,10 @@ const SERVICES = Array.from({ length: 10 }, (_, index) => `http://web-${index}.t
 /** The examples that end by themselves. */
 export const SHORT_LIVED: readonly string[] = [
   "examples/distributed_lock.ts",
+  "examples/http_client.go",
+  "examples/http_client.py",
   "examples/rate_limiter.ts",
+  "examples/store_for_tests.mjs",
 ];
 
 /** All long-lived programs. */
@@ -175,10 +178,9 @@ export const ROWS: readonly Row[] = [
     }),
   },
   {
-    document: "docs/http.md",
-    has: "def states(",
+    document: "examples/http_mirror.py",
     start(stage, source) {
-      const file = stage.directory.write("watcher.py", placed(stage, textOf(source)));
+      const file = stage.directory.write("watcher.py", placed(stage, read(source.document)));
       const program = stage.start(["python3", file]);
       stage.talkative.push(program);
       return { ...printingStates(stage, program), endsBySignal: true };
