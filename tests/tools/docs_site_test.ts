@@ -1,13 +1,19 @@
 import { readdirSync } from "node:fs";
+import { dirname, join } from "node:path/posix";
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { walk } from "../../cli/command.ts";
 import { loadCommands } from "../../cli/commands.ts";
 import { cliPage } from "../../tools/docs_site/cli_page.ts";
-import { GROUPS, pageOf, titleOf } from "../../tools/docs_site/pages.ts";
+import { GROUPS, pageOf, PAGES, titleOf } from "../../tools/docs_site/pages.ts";
 import { read } from "../support/harness/checkout.ts";
 
 const ROOT = new URL("../../", import.meta.url);
-const PAGES = GROUPS.flatMap(({ pages }) => pages);
+
+/** Returns the documents that a document or a part of it links to, by their paths from the root. */
+function linkedFrom(path: string, text = read(path)): string[] {
+  const links = text.matchAll(/\]\(([\w./-]+\.md)[#)]/g);
+  return Array.from(links, ([, target = ""]) => join(dirname(path), target));
+}
 
 Deno.test("every page of the site is a document with a heading", () => {
   for (const path of PAGES) assert(titleOf(read(path)) !== "Untitled", path);
@@ -19,10 +25,21 @@ Deno.test("every document of the manual is a page of the site", () => {
   assertEquals(documents.sort(), PAGES.filter((path) => path.startsWith("docs/")).sort());
 });
 
-Deno.test("the README lists the pages of the site, in their order", () => {
+Deno.test("the index lists the pages of the sidebar, in their order", () => {
+  assertEquals(linkedFrom("docs/README.md"), GROUPS.flatMap(({ pages }) => pages));
+});
+
+Deno.test("the README lists some pages in their order, and then the index", () => {
   const [, list = ""] = read("README.md").split("\n## Documentation\n");
-  const links = [...list.matchAll(/\]\(([\w/-]+\.md)\)/g)];
-  assertEquals(links.map(([, path]) => path), PAGES);
+  const listed = linkedFrom("README.md", list);
+  assertEquals(listed, PAGES.filter((path) => listed.includes(path)));
+  assertEquals(listed.at(-1), "docs/README.md");
+});
+
+Deno.test("only the page on upgrading links to earlier builds", () => {
+  const linking = ["README.md", ...PAGES]
+    .filter((path) => linkedFrom(path).includes("docs/earlier-builds.md"));
+  assertEquals(linking, ["docs/upgrading.md"]);
 });
 
 Deno.test("the site has the help of every command", async () => {

@@ -10,7 +10,7 @@ import { HOME } from "./home.ts";
 import { fitIn } from "./type_reference.ts";
 import { openApiDocument } from "../../server/openapi/document.ts";
 import { referencePage } from "../../server/openapi/reference_page.ts";
-import { GROUPS, pageOf, titleOf } from "./pages.ts";
+import { GROUPS, pageOf, PAGES, titleOf } from "./pages.ts";
 import { anchorOf } from "../tidy/doc_links.ts";
 import { serveFolder } from "../page/static_folder.ts";
 import { systemHost } from "../../server/host/system_host.ts";
@@ -56,13 +56,16 @@ async function build(): Promise<void> {
 
 /** Writes what VitePress reads. */
 async function prepare(directory: string): Promise<void> {
+  for (const path of PAGES) {
+    const markdown = await Deno.readTextFile(ROOT + path);
+    await Deno.mkdir(`${directory}/${path}`.replace(/\/[^/]+$/, ""), { recursive: true });
+    await Deno.writeTextFile(`${directory}/${path}`, pageOf(path, markdown));
+  }
   const sidebar = [];
   for (const { text, pages, generated = [] } of GROUPS) {
     const items = [];
     for (const path of pages) {
       const markdown = await Deno.readTextFile(ROOT + path);
-      await Deno.mkdir(`${directory}/${path}`.replace(/\/[^/]+$/, ""), { recursive: true });
-      await Deno.writeTextFile(`${directory}/${path}`, pageOf(path, markdown));
       items.push({ text: titleOf(markdown), link: `/${path.replace(/(?:index)?\.md$/, "")}` });
     }
     sidebar.push({ text, items: [...items, ...generated] });
@@ -96,6 +99,7 @@ function configOf(sidebar: unknown): unknown {
       search: { provider: "local" },
       nav: [
         { text: "Get started", link: "/docs/" },
+        { text: "All pages", link: "/docs/README" },
         ...GROUPS.flatMap(({ generated = [] }) => generated),
       ],
       sidebar,

@@ -17,7 +17,7 @@ export interface Group {
   readonly generated?: readonly Link[];
 }
 
-/** The pages of the manual, in the order of the sidebar and of the README's list. */
+/** The pages of the manual, in the order of the sidebar and of the index, docs/README.md. */
 export const GROUPS: readonly Group[] = [
   {
     text: "Start",
@@ -52,7 +52,6 @@ export const GROUPS: readonly Group[] = [
       "docs/backup.md",
       "docs/operations.md",
       "docs/upgrading.md",
-      "docs/earlier-builds.md",
       "docs/troubleshooting.md",
     ],
   },
@@ -83,6 +82,13 @@ export const GROUPS: readonly Group[] = [
   },
 ];
 
+/** All documents of the site. The sidebar leaves out the index and the page on earlier builds. */
+export const PAGES: readonly string[] = [
+  ...GROUPS.flatMap(({ pages }) => pages),
+  "docs/README.md",
+  "docs/earlier-builds.md",
+];
+
 /** The heading of a document. */
 export function titleOf(markdown: string): string {
   return /^# (.+)$/m.exec(markdown)?.[1] ?? "Untitled";
@@ -95,12 +101,11 @@ export function titleOf(markdown: string): string {
  * @param path The path of the document in the repository.
  */
 export function pageOf(path: string, markdown: string): string {
-  const pages = new Set(GROUPS.flatMap((group) => group.pages));
   return markdown.replaceAll(/\[([^\]]+)\]\(([^)\s]+)\)/g, (link, text: string, target: string) => {
     if (/^(?:[a-z]+:|#)/.test(target)) return link;
     const [file = ""] = target.split("#");
     const resolved = new URL(file, `file:///${path}`).pathname.slice(1);
-    const isOnSite = pages.has(resolved) || resolved.startsWith("docs/images/");
+    const isOnSite = PAGES.includes(resolved) || resolved.startsWith("docs/images/");
     return isOnSite ? link : `${text} (\`${resolved}\`)`;
   });
 }
