@@ -53,7 +53,9 @@ export function checkJobs({ ok, system }: Selection): Job[] {
 
 /** Returns jobs that run each test file of the tree once, except those of `tests/long`. */
 export function testJobs(tree: Tree, { test, ok, system }: Selection): Job[] {
-  const selected = new Map([...tree].filter(([path]) => /^tests\/(?!long\/).*_test\.tsx?$/.test(path)));
+  const selected = new Map(
+    [...tree].filter(([path]) => /^tests\/(?!long\/).*_test\.tsx?$/.test(path)),
+  );
   const filter = test || ok ? [] : ["--filter", SYSTEM_TAG];
   const isQuick = !ok && !system;
   const filesPerJob = ok ? FILES_PER_JOB : FILES_PER_QUICK_JOB;

@@ -16,7 +16,9 @@ import { readCheckout } from "../compat/old_tests/workspace.ts";
 const WORDS = ["test", "ok", "test:system", "test:endurance", "--require-installed", "--measure"];
 
 if (!Deno.args.every((arg) => WORDS.includes(arg))) {
-  console.error("Usage: deno task test [ok] [test:system] [test:endurance] [--require-installed] [--measure]");
+  console.error(
+    "Usage: deno task test [ok] [test:system] [test:endurance] [--require-installed] [--measure]",
+  );
   console.error("To run the tests of one file or folder: deno task test:only PATH");
   Deno.exit(2);
 }
