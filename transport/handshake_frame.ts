@@ -18,7 +18,7 @@ export const NONCE_BYTES = 32;
 export const PROOF_BYTES = 32;
 
 /** Size of an incarnation in bytes; its text has two hex digits for each. */
-export const INCARNATION_BYTES = 16;
+const INCARNATION_BYTES = 16;
 
 /** The reasons to refuse a handshake. The code in a frame is the position in this list, from 1. */
 export const REFUSALS = [

@@ -24,7 +24,7 @@ export interface FirstPlace {
 }
 
 /** The time for which a key is held before it is watched, so that a short lock costs no watch. */
-export const WATCH_DELAY_MS = 50;
+const WATCH_DELAY_MS = 50;
 /** The longest time that a holder spends to find out why its key is gone, in milliseconds. */
 const INQUIRY_MS_MAX = 100;
 

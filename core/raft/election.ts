@@ -152,7 +152,7 @@ function becomePreCandidate<Token>(state: NodeState<Token>): void {
 }
 
 /** Campaigns in a new term (§5.2). */
-export function becomeCandidate<Token>(state: NodeState<Token>, transfer: boolean): void {
+function becomeCandidate<Token>(state: NodeState<Token>, transfer: boolean): void {
   becomeFollower(state, termAfter(state.term), null);
   state.votedFor = state.id;
   state.campaigns++;

@@ -95,7 +95,7 @@ function watchStream(
 }
 
 /** Encodes a server-sent event. A browser resumes after its id, so the last message has none. */
-export function encodeEvent(
+function encodeEvent(
   json: string,
   { type, revision }: { readonly type: string; readonly revision?: number },
 ): Uint8Array {

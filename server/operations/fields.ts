@@ -12,10 +12,10 @@ import { type CallOptions, TIMEOUT_MS_DEFAULT } from "../service/services.ts";
 import type { Consistency } from "../service/response_info.ts";
 
 /** The longest timeout of a request, in milliseconds. */
-export const TIMEOUT_MS_MAX = 60_000;
+const TIMEOUT_MS_MAX = 60_000;
 
 /** The longest time to live, in seconds. */
-export const TTL_SECONDS_MAX: number = LIMITS.leaseTtlMsMax / 1_000;
+const TTL_SECONDS_MAX: number = LIMITS.leaseTtlMsMax / 1_000;
 
 /** Creates the error of a schema from the rule that the field breaks. */
 export function rule(text: string): { readonly error: (issue: { input?: unknown }) => string } {
@@ -132,7 +132,7 @@ export const minRevision: z.ZodType<number | undefined> = integer(1).optional().
 });
 
 /** Whether the response includes timings. */
-export const explain: z.ZodType<boolean | undefined> = z.union([
+const explain: z.ZodType<boolean | undefined> = z.union([
   z.boolean(),
   z.literal(1).transform(() => true),
   z.literal("1").transform(() => true),

@@ -3,7 +3,7 @@
 import type { Random } from "@raftkv/core/random";
 
 /** Bytes that a disk writes at once; a longer write may be torn between sectors. */
-export const SECTOR_BYTES = 512;
+const SECTOR_BYTES = 512;
 
 type Change =
   | { readonly kind: "write"; readonly offsetBytes: number; readonly bytes: Uint8Array }

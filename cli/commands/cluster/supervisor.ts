@@ -212,6 +212,6 @@ export class Supervisor {
 }
 
 /** Describes an exit status in a few words. */
-export function describeEnd({ code, signal }: ExitStatus): string {
+function describeEnd({ code, signal }: ExitStatus): string {
   return signal === null ? `its process ended with code ${code}` : `its process got ${signal}`;
 }

@@ -40,10 +40,10 @@ export const DEFAULT_RETENTION_POLICY: RetentionPolicy = {
  * Steps of sweeping with each entry. Each revision and each changed key is a step. They are more than
  * most entries add, so that sweeping catches up.
  */
-export const SWEEP_STEPS: number = 64;
+const SWEEP_STEPS: number = 64;
 
 /** Steps of sweeping with a `maintain` command. They take a few milliseconds. */
-export const SWEEP_STEPS_OWN: number = 1_024;
+const SWEEP_STEPS_OWN: number = 1_024;
 
 /** Returns the steps of sweeping after an entry. From version 3 on, no entry adds more than it sweeps. */
 export function sweepStepsOf(

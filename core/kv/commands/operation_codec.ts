@@ -46,7 +46,7 @@ export function readValidTxn(reader: ByteReader): TxnRequest {
 }
 
 /** Reads a transaction. Its values are views of the reader's bytes. */
-export function readTxn(reader: ByteReader, depth = 1): TxnRequest {
+function readTxn(reader: ByteReader, depth = 1): TxnRequest {
   if (depth > LIMITS.commitDepthMax) reader.fail("Transaction is nested too deep");
   const compares: Compare[] = [];
   for (let left = reader.count(5); left > 0; left--) compares.push(readCompare(reader));

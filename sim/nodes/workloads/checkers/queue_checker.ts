@@ -21,7 +21,7 @@
 import { check, isNotApplied } from "./failures.ts";
 
 /** The number of attempts that each message gets. */
-export const ATTEMPTS = 2;
+const ATTEMPTS = 2;
 
 /** A message of the workload. The handler always throws for a message with `isPoison`. */
 export interface Message {
