@@ -18,18 +18,20 @@ export function deferralMsOf({ windows }: NodeState<unknown>): number {
  * fewer and larger appends. It is back in the quorum as soon as it is faster than a member of that.
  */
 export function appendDueMsOf(state: NodeState<unknown>, progress: Progress): number {
-  const hasNews = progress.state.kind === "replicate" && progress.nextIndex <= state.log.lastIndex;
-  if (!hasNews || progress.isInQuorum || servesReads(state, progress)) return state.nowMs;
-  return progress.appendSentMs + deferralMsOf(state);
+  const { deferral, nextIndex } = progress;
+  const hasUnsent = progress.state.kind === "replicate" && nextIndex <= state.log.lastIndex;
+  if (!hasUnsent || deferral.isInQuorum || servesReads(state, progress)) return state.nowMs;
+  return deferral.appendSentMs + deferralMsOf(state);
 }
 
 /** Returns when a follower must learn the commit index. In a stream of writes the next append carries it. */
 export function commitDueMsOf(state: NodeState<unknown>, progress: Progress): number {
+  const { deferral } = progress;
   const commitIndex = learnsCommitEarly(state, progress)
     ? state.commitIndex
     : Math.min(state.commitIndex, progress.matchIndex);
-  if (commitIndex <= progress.sentCommit || isBatching(state)) return Infinity;
-  return servesReads(state, progress) ? state.nowMs : progress.commitSentMs + deferralMsOf(state);
+  if (commitIndex <= deferral.sentCommit || isBatching(state)) return Infinity;
+  return servesReads(state, progress) ? state.nowMs : deferral.commitSentMs + deferralMsOf(state);
 }
 
 /** Whether a follower is far, and has been sent all committed entries but has not acknowledged them. */
@@ -46,12 +48,12 @@ export function learnsCommitEarly(
 export function roundDueMsOf(
   state: NodeState<unknown>,
   { reads, roundStartedMs }: LeaderState<unknown>,
-  { lacksRound }: Progress,
+  { deferral }: Progress,
 ): number {
-  return lacksRound && reads.isOpen ? roundStartedMs + deferralMsOf(state) : Infinity;
+  return deferral.lacksRound && reads.isOpen ? roundStartedMs + deferralMsOf(state) : Infinity;
 }
 
 /** Whether clients of a follower may be waiting until it has applied an entry. */
-function servesReads({ nowMs, timing }: NodeState<unknown>, { lastReadMs }: Progress): boolean {
-  return nowMs < lastReadMs + timing.heartbeatMs;
+function servesReads({ nowMs, timing }: NodeState<unknown>, { deferral }: Progress): boolean {
+  return nowMs < deferral.lastReadMs + timing.heartbeatMs;
 }
