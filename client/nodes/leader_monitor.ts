@@ -1,5 +1,5 @@
-// Tells the attempts that wait for a silent leader once the cluster has elected another one. A dead host
-// closes no connection, so they would otherwise wait for their whole share of the time.
+// Tells the attempts that wait for a silent leader once the cluster has elected another one. A dead
+// host closes no connection, so they would otherwise wait for their whole hedging delay.
 
 import type { Discovery } from "./discovery.ts";
 import type { EndpointPicker } from "./endpoint_picker.ts";

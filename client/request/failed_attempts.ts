@@ -18,7 +18,7 @@ const SILENT_MS_MIN = 500;
 export class FailedAttempts {
   #last: FailedAttempt | undefined;
   /** The failure that says most about the reason, apart from silence. */
-  #telling: FailedAttempt | undefined;
+  #mostInformative: FailedAttempt | undefined;
   /** The endpoints that did not respond at their last attempt. */
   #silent: readonly string[] = [];
 
@@ -30,24 +30,24 @@ export class FailedAttempts {
     this.#last = attempt;
     this.#silent = this.#silent.filter((each) => each !== endpoint);
     if (silentMs !== undefined) this.#silent = [...this.#silent, endpoint];
-    else if (explainsMore(attempt, this.#telling)) this.#telling = attempt;
+    else if (explainsMore(attempt, this.#mostInformative)) this.#mostInformative = attempt;
   }
 
   /** Returns the message of the last failure, with the reason that a node gave earlier if that says more. */
   explain(last: AttemptFailure): string {
-    const { endpoint, failure = last } = this.#telling ?? {};
+    const { endpoint, failure = last } = this.#mostInformative ?? {};
     if (failure === last || failure.kind !== "responded") return last.message;
     return `${last.message} (an earlier response from ${endpoint}: ${failure.message})`;
   }
 
   /** Returns the end of the sentence "Gave up after …". */
   describe(): string {
-    const others = this.#silent.filter((each) => each !== this.#telling?.endpoint);
+    const others = this.#silent.filter((each) => each !== this.#mostInformative?.endpoint);
     const silent = `no response from ${others.join(", ")}`;
-    if (this.#telling === undefined) return `with ${silent}${corsHint(others[0])}`;
-    const { endpoint, failure } = this.#telling;
+    if (this.#mostInformative === undefined) return `with ${silent}${corsHint(others[0])}`;
+    const { endpoint, failure } = this.#mostInformative;
     const isResponse = failure.kind === "responded";
-    const which = isResponse && this.#telling !== this.#last ? "response from" : "at";
+    const which = isResponse && this.#mostInformative !== this.#last ? "response from" : "at";
     const told = `the last ${which} ${endpoint}: ${failure.message}`;
     if (isResponse) return told;
     return `${told}${others.length === 0 ? "" : `; ${silent}`}${corsHint(endpoint)}`;

@@ -19,7 +19,7 @@ export interface OpenAttempt extends MonitoredAttempt {
   /** The client's token at its start. */
   readonly token: string | undefined;
   readonly ending: AbortController;
-  /** Whether its share of the time is over. */
+  /** Whether its hedging delay has passed, or its leader was replaced. */
   isOverdue: boolean;
   /** Whether its node has answered the last ping since it became overdue. */
   isNodeUp: boolean;
@@ -28,8 +28,9 @@ export interface OpenAttempt extends MonitoredAttempt {
 }
 
 /**
- * Returns the one of two overdue attempts that a third may replace. The older has come further, so it stays
- * unless its node cannot serve. Two that are known to be under way both stay.
+ * Returns which of two overdue attempts a third may replace. The older one is probably closer to
+ * its response, so it stays unless its node is silent or has no leader. The newer one stays too if
+ * its connection shows signs of life and its node has a leader.
  */
 export function replaceableOf(
   [older, newer]: readonly OpenAttempt[],
@@ -40,12 +41,15 @@ export function replaceableOf(
   return newer.isHeard() && !lacksLeader(newer.endpoint) ? undefined : newer;
 }
 
-/** The meaning of an attempt's result for its request. */
-export type Verdict<T> =
+/** The result of an attempt, after the checks of its store and its shape. */
+export type CheckedResult<T> =
   | { readonly kind: "success"; readonly response: T }
   | { readonly kind: "failure"; readonly failure: AttemptFailure };
 
-/** Ends a session with its store. In the next one, its id may be that of another client's session. */
+/**
+ * The failure of a session whose store was replaced. The new store may give its id to another
+ * client.
+ */
 export const STORE_REPLACED: AttemptFailure = {
   kind: "responded",
   code: "session_expired",
@@ -54,15 +58,15 @@ export const STORE_REPLACED: AttemptFailure = {
   outcome: "not_applied",
 };
 
-/** Judges a result. Only a response of the present store counts, in the shape that the call expects. */
-export function verdictOn<T>(
+/** Accepts a response only from the client's store, and only in the shape that the call expects. */
+export function checkResult<T>(
   result: AttemptResult,
   { call, store, hasSession }: {
     readonly call: Call<T>;
     readonly store: StoreIdentity;
     readonly hasSession: boolean;
   },
-): Verdict<T> {
+): CheckedResult<T> {
   // A node of an earlier release does not refuse a request for another store.
   if (isOtherStore(store, result.from ?? {})) {
     discard(result);
@@ -77,10 +81,11 @@ export function verdictOn<T>(
 }
 
 /**
- * Returns a failure as it counts in a session. The client uses each number once, so a reused one proves that
- * the session is another client's: its own was in a store that no id tells from this one. Or an earlier
- * attempt was applied with another token, which alone gets the result. That attempt is then in doubt, so the
- * write does not move to a new session.
+ * Converts `idempotency_key_reused` into `session_expired`. The client uses each sequence number
+ * once, so that error has two possible causes. The store may have been replaced unnoticed, and the
+ * session's id now belongs to another client. Or an earlier attempt was applied with another token,
+ * and only that token gets the result. The outcome of that attempt is then unknown, so the write
+ * does not move to a new session.
  */
 function inSession(failure: AttemptFailure): AttemptFailure {
   if (failure.kind !== "responded" || failure.code !== "idempotency_key_reused") return failure;

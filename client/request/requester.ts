@@ -3,9 +3,9 @@
 // 1. Its time limit and its signals form a scope (time/request_scope.ts).
 // 2. A write takes a sequence number of the client's session (write_session.ts). The store applies each
 //    number once, and all attempts of the write share it.
-// 3. Attempts go to one node after another, and the first result counts (attempts.ts). After each failure,
+// 3. The client retries a failed attempt, and hedges a slow one (attempts.ts). After each failure,
 //    retry.ts decides whether to go on, and whether a write may have been applied.
-// 4. A request that runs out of time names its most telling failure (failed_attempts.ts).
+// 4. A request that runs out of time names its most informative failure (failed_attempts.ts).
 
 import { SessionUse } from "@raftkv/core/session-use/internal";
 import { isStream } from "../wire/response_checks.ts";

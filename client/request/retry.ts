@@ -1,7 +1,7 @@
 // Decides whether and when to retry a request.
 //
 // Every attempt of a write has the same idempotency key, so a retry is safe while its session
-// exists. The fate of a write depends on all its attempts: if the response to an earlier one was
+// exists. The outcome of a write depends on all its attempts: if the response to an earlier one was
 // lost, a later `not_applied` does not say that the write had no effect.
 
 import type { Outcome } from "@raftkv/core/api";
@@ -41,37 +41,37 @@ export type RetryDecision =
   /** Fail with a timeout and this outcome. */
   | { readonly kind: "timeout"; readonly outcome: Outcome };
 
-/** The shortest time for which a change risks a retry, unless that is a large share of its time. */
+/** A write is retried only with this much time left, unless that is a large share of its timeout. */
 const RETRY_MS_MIN = 100;
 const RETRY_SHARE_MAX = 1 / 10;
-/** An attempt is alone for this share of the remaining time, so that there is time to ask other nodes. */
-const ATTEMPT_SHARE = 1 / 3;
-/** The shortest share, enough for an election or a slow disk. */
-const SHARE_MS_MIN = 1_000;
-/** The share in a request without a time limit: twice the length of an election. */
-const SHARE_MS_ENDLESS = 5_000;
+/** The hedging delay as a share of the remaining time, which leaves time to ask other nodes. */
+const HEDGE_DELAY_SHARE = 1 / 3;
+/** The shortest hedging delay, enough for an election or a slow disk. */
+const HEDGE_DELAY_MS_MIN = 1_000;
+/** The hedging delay of a request without a time limit: twice the length of an election. */
+const HEDGE_DELAY_MS_ENDLESS = 5_000;
 
 /** The time after which every node that is alive has responded. */
-export const RESPONSE_MS_MAX: number = SERVER_MS_MAX + 2 * SHARE_MS_ENDLESS;
+export const RESPONSE_MS_MAX: number = SERVER_MS_MAX + 2 * HEDGE_DELAY_MS_ENDLESS;
 
 /** Decides the next step after a failed attempt. */
 export function decideRetry(question: RetryQuestion): RetryDecision {
   const { failure, request, timeoutMs } = question;
   const unknown = request !== "read" &&
     (question.mayBeApplied || outcomeOf(failure) === "unknown");
-  const verdict = verdictOf(question);
-  if (verdict === "final") return { kind: unknown ? "unknown" : "give_up" };
+  const nextStep = nextStepOf(question);
+  if (nextStep === "final") return { kind: unknown ? "unknown" : "give_up" };
   const afterMs = backoffMs(question.attempts, question.random);
   const isAtRisk = request !== "read" && !unknown;
   if (!hasTimeFor({ startMs: question.elapsedMs + afterMs, timeoutMs, isAtRisk })) {
     return { kind: "timeout", outcome: unknown ? "unknown" : "not_applied" };
   }
-  return { kind: verdict, afterMs };
+  return { kind: nextStep, afterMs };
 }
 
 /**
- * Whether an attempt is worth its start. One that has no time for its response would only turn a certain
- * outcome, which `isAtRisk` stands for, into an unknown one.
+ * Whether enough time is left to start an attempt. With `isAtRisk`, it must also have time for its
+ * response, since it would otherwise make the outcome of a write unknown.
  */
 export function hasTimeFor(
   { startMs, timeoutMs, isAtRisk }: {
@@ -85,12 +85,12 @@ export function hasTimeFor(
 }
 
 /** Returns the time after which an attempt is overdue, if its request has `remainingMs` left. */
-export function shareMsOf(remainingMs: number): number {
-  if (remainingMs === Infinity) return SHARE_MS_ENDLESS;
-  return Math.min(Math.max(SHARE_MS_MIN, remainingMs * ATTEMPT_SHARE), RESPONSE_MS_MAX);
+export function hedgeDelayMsOf(remainingMs: number): number {
+  if (remainingMs === Infinity) return HEDGE_DELAY_MS_ENDLESS;
+  return Math.min(Math.max(HEDGE_DELAY_MS_MIN, remainingMs * HEDGE_DELAY_SHARE), RESPONSE_MS_MAX);
 }
 
-function verdictOf(question: RetryQuestion): "retry" | "retry_in_new_session" | "final" {
+function nextStepOf(question: RetryQuestion): "retry" | "retry_in_new_session" | "final" {
   const { failure, request, mayBeApplied } = question;
   // The last copy decides: after a refusal, another attempt risks no more than that copy did.
   if (request === "admin" && lastCopyOutcomeOf(failure) === "unknown") return "final";

@@ -50,7 +50,7 @@ export class Lifecycle {
     return this.#hasStarted;
   }
 
-  /** The limit of each request in a limited start. A request leaves a silent node after a share of it. */
+  /** The timeout of each request in a start with a time limit. Its hedging delay follows from it. */
   get requestLimit(): Pick<RequestOptions, "timeoutMs"> {
     const limitMs = this.#hasStarted ? Infinity : timeoutMsOf(this.#options, Infinity);
     return limitMs < Infinity ? { timeoutMs: Math.min(limitMs, this.#context.timeoutMs) } : {};

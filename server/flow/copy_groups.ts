@@ -1,5 +1,6 @@
-// Finds the copies among the writes of the queue: attempts of one request. The leader appends a copy and
-// its original once if both are pending there, so the queue lets them go together.
+// Finds the writes in the queue that are copies of each other: retries or hedged attempts of one
+// request. If two copies are pending at the leader together, it appends only one. So the queue
+// proposes them together.
 
 import type { CommandCopies } from "@raftkv/core/replica";
 
