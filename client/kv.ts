@@ -152,7 +152,7 @@ export interface Kv extends ClusterMethods, AsyncDisposable {
    * reads and calls `change` again, until it succeeds or its time is over. `change` gets null if
    * the key does not exist. Parts of the value that it does not change keep their bytes and digits:
    * {@linkcode WriteCondition.ifUnchanged}. The key keeps its expiry, unless the options have a
-   * `ttl` or a `lease`. This client's updates of one key take turns.
+   * `ttl` or a `lease`. This client's updates of one key run one at a time.
    *
    * @example
    * ```ts

@@ -30,31 +30,32 @@ export interface UpdaterContext {
 type Change<T> = (found: StoredEntry | null) => Storable<T> | Promise<Storable<T>>;
 
 /** The time for which an update keeps others from its key. Its callback may be waiting for one. */
-const TURN_MS_MAX = 1_000;
+const HOLD_MS_MAX = 1_000;
 /** Pauses stop doubling after so many conflicts, so that a client that has lost often is not starved. */
 const CONFLICTS_COUNTED_MAX = 4;
 /**
- * The contenders of a key queue up at the store, so the slowest try of an update measures their number.
- * Their pauses spread over this multiple of it, which leaves most of them a turn without a rival.
+ * The clients that contend for a key queue up at the store, so the slowest try of an update shows
+ * how many they are. Their pauses spread over this multiple of its duration, so that most retries
+ * meet no conflict.
  */
 const CROWD_SPREAD = 6;
 /** The greatest share of the remaining time for one pause. With less, a crowd overloads the store in the end. */
 const PAUSE_SHARE_MAX = 0.6;
 
-/** The updates of one client. Those of one key take turns, since only one of them could succeed. */
+/** The updates of one client. Those of one key run one at a time, since only one could succeed. */
 export class Updater {
   readonly #context: UpdaterContext;
-  /** The turns, by the full key. */
-  readonly #turns: Map<string, Limiter>;
+  /** The limiter of each key that is being updated, by the full key. */
+  readonly #limiters: Map<string, Limiter>;
 
-  constructor(context: UpdaterContext, turns = new Map<string, Limiter>()) {
+  constructor(context: UpdaterContext, limiters = new Map<string, Limiter>()) {
     this.#context = context;
-    this.#turns = turns;
+    this.#limiters = limiters;
   }
 
-  /** Returns the updater of a namespace, whose updates take turns with these. */
+  /** Returns the updater of a namespace, which shares the limiters of this one. */
   within(store: UpdaterContext["store"], prefix: string): Updater {
-    return new Updater({ ...this.#context, store, prefix }, this.#turns);
+    return new Updater({ ...this.#context, store, prefix }, this.#limiters);
   }
 
   /** Implements {@linkcode Kv.update}. */
@@ -62,16 +63,16 @@ export class Updater {
     const { timers, closed, obstacle, prefix = "" } = this.#context;
     const fullKey = prefix + key;
     const timeoutMs = timeoutMsOf(options, this.#context.timeoutMs);
-    const turns = this.#turns.get(fullKey) ??
-      new Limiter({ timers, obstacle, places: 1, holdMsMax: TURN_MS_MAX });
-    this.#turns.set(fullKey, turns);
+    const limiter = this.#limiters.get(fullKey) ??
+      new Limiter({ timers, obstacle, places: 1, holdMsMax: HOLD_MS_MAX });
+    this.#limiters.set(fullKey, limiter);
     try {
-      return await turns.run({ timeoutMs, signal: options.signal }, async (leftMs) => {
+      return await limiter.run({ timeoutMs, signal: options.signal }, async (leftMs) => {
         const scope = new RequestScope(timers, leftMs, [closed, options.signal]);
         return await this.#repeat(scope, { key, change, options }).finally(() => scope.dispose());
       });
     } finally {
-      if (this.#turns.get(fullKey)?.isIdle) this.#turns.delete(fullKey);
+      if (this.#limiters.get(fullKey)?.isIdle) this.#limiters.delete(fullKey);
     }
   }
 

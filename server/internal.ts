@@ -42,7 +42,7 @@ export {
   type StoreNode,
   type StoreSizes,
 } from "./node/start_node.ts";
-export { type EventLoop, type Lane, Scheduler } from "./scheduler.ts";
+export { type EventLoop, type Priority, Scheduler } from "./scheduler.ts";
 export { ByteBudget as ClockedBudget } from "./flow/byte_budget.ts";
 
 // Otherwise the first call of gRPC would wait for a file, in real time.

@@ -6,10 +6,10 @@
 // go on: a leader that yields that way misses the responses to its heartbeats.
 
 /**
- * A queue of the scheduler. `prompt` is for work that many clients wait for, such as applying entries.
- * `bulk` is for the work of one request. The queues take turns, so that neither starves.
+ * A priority class. `prompt` is for work that many clients wait for, such as applying entries.
+ * `bulk` is for the work of one request. The two alternate, so that neither starves.
  */
-export type Lane = "prompt" | "bulk";
+export type Priority = "prompt" | "bulk";
 
 /** The event loop as the scheduler uses it. */
 export interface EventLoop {
@@ -32,11 +32,11 @@ export const BUDGET_MS = 3;
  */
 const REST_MS_MAX = 25;
 
-/** Runs slices one at a time, those of a lane in the order of their arrival. */
+/** Runs slices one at a time, those of one priority in the order of their arrival. */
 export class Scheduler {
   readonly #loop: EventLoop;
-  readonly #lanes: Record<Lane, (() => void)[]> = { prompt: [], bulk: [] };
-  #lastLane: Lane = "bulk";
+  readonly #queues: Record<Priority, (() => void)[]> = { prompt: [], bulk: [] };
+  #lastPriority: Priority = "bulk";
   #isRunning = false;
   /** The slices left for this turn, which runs no more than were queued at its start. */
   #turnSlices = 0;
@@ -62,8 +62,8 @@ export class Scheduler {
   }
 
   /** Queues a slice. The slice includes the microtasks that the callback causes. */
-  defer(slice: () => void, lane: Lane = "bulk"): void {
-    this.#lanes[lane].push(slice);
+  defer(slice: () => void, priority: Priority = "bulk"): void {
+    this.#queues[priority].push(slice);
     if (this.#isRunning) return;
     this.#isRunning = true;
     this.#loop.afterTurn(this.#beginTurn);
@@ -78,8 +78,8 @@ export class Scheduler {
   }
 
   /** Resolves at the start of the caller's next slice. */
-  pause(lane: Lane = "bulk"): Promise<void> {
-    return new Promise((resolve) => this.defer(resolve, lane));
+  pause(priority: Priority = "bulk"): Promise<void> {
+    return new Promise((resolve) => this.defer(resolve, priority));
   }
 
   /** Resolves once the slices that are queued now have run, and have left no timer. */
@@ -91,18 +91,18 @@ export class Scheduler {
 
   readonly #beginTurn = (): void => {
     while (this.#onNextTurn.length > 0) this.#onNextTurn.pop()!();
-    this.#turnSlices = this.#lanes.prompt.length + this.#lanes.bulk.length;
+    this.#turnSlices = this.#queues.prompt.length + this.#queues.bulk.length;
     this.#isRunning = this.#turnSlices > 0;
     if (this.#isRunning) this.#beginSlice();
   };
 
   #beginSlice(): void {
-    const other = this.#lastLane === "bulk" ? "prompt" : "bulk";
-    if (this.#lanes[other].length > 0) this.#lastLane = other;
+    const other = this.#lastPriority === "bulk" ? "prompt" : "bulk";
+    if (this.#queues[other].length > 0) this.#lastPriority = other;
     this.#endMs = this.#loop.nowMs() + this.#leftMs;
     this.#extraMs = 0;
     this.#loop.afterMicrotasks(this.#endSlice);
-    this.#lanes[this.#lastLane].shift()!();
+    this.#queues[this.#lastPriority].shift()!();
   }
 
   readonly #endSlice = (): void => {

@@ -92,7 +92,7 @@ export class MemoryStore implements Storage {
 
   /** Stores one batch. */
   async append(batch: PersistBatch): Promise<void> {
-    await this.#turn();
+    await this.#crashPoint();
     const disk = this.#disk;
     const { base, hardState } = disk;
     const last = disk.entries.at(-1) ?? base;
@@ -111,13 +111,13 @@ export class MemoryStore implements Storage {
 
   /** Always succeeds. */
   async reclaimRoom(): Promise<boolean> {
-    await this.#turn();
+    await this.#crashPoint();
     return true;
   }
 
   /** Removes entries up to `through` that the older of two snapshots covers. */
   async compact(through: LogIndex): Promise<void> {
-    await this.#turn();
+    await this.#crashPoint();
     const disk = this.#disk;
     const limit = Math.min(through, disk.snapshots[1]?.meta.last.index ?? 0);
     const position = disk.entries[limit - disk.base.index - 1];
@@ -133,9 +133,9 @@ export class MemoryStore implements Storage {
     for (const slice of slices) {
       hash.update(slice);
       chunks.push(slice.slice());
-      await this.#turn(this.#pause);
+      await this.#crashPoint(this.#pause);
     }
-    await this.#turn();
+    await this.#crashPoint();
     const state = concatBytes(chunks);
     const meta = { ...point, sizeBytes: state.length, digest: hash.digest("hex") };
     this.#keep({ meta, state });
@@ -148,14 +148,14 @@ export class MemoryStore implements Storage {
     offsetBytes: number,
     maxBytes: number,
   ): Promise<Uint8Array | null> {
-    await this.#turn();
+    await this.#crashPoint();
     const kept = this.#disk.snapshots.find(({ meta }) => meta.last.index === index);
     return kept?.state.slice(offsetBytes, offsetBytes + maxBytes) ?? null;
   }
 
   /** Stores one chunk of a snapshot that the leader sends. */
   async stageSnapshot({ meta, offsetBytes, data }: SnapshotChunk): Promise<number> {
-    await this.#turn();
+    await this.#crashPoint();
     if (offsetBytes === 0) this.#staged = { meta, chunks: [], sizeBytes: 0 };
     const staged = this.#staged;
     if (staged === null || !isSameSnapshot(staged.meta, meta)) return 0;
@@ -170,7 +170,7 @@ export class MemoryStore implements Storage {
 
   /** Verifies the received snapshot and installs it. */
   async installSnapshot(meta: SnapshotMeta, verifier?: StateRestorer): Promise<boolean> {
-    await this.#turn();
+    await this.#crashPoint();
     this.#recovered = null;
     const staged = this.#staged;
     this.#staged = null;
@@ -194,14 +194,14 @@ export class MemoryStore implements Storage {
 
   /** Closes the store. */
   async close(): Promise<void> {
-    await this.#turn();
+    await this.#crashPoint();
     this.#isOpen = false;
   }
 
   async #inSlices(state: Uint8Array, take: (slice: Uint8Array) => void): Promise<void> {
     for (let at = 0; at < state.length; at += LOADED_BYTES) {
       take(state.subarray(at, at + LOADED_BYTES));
-      await this.#turn(this.#pause);
+      await this.#crashPoint(this.#pause);
     }
   }
 
@@ -213,7 +213,7 @@ export class MemoryStore implements Storage {
   }
 
   /** Leaves time for a crash between a call and its effect. */
-  async #turn(pause?: () => Promise<void>): Promise<void> {
+  async #crashPoint(pause?: () => Promise<void>): Promise<void> {
     await pause?.();
     if (!this.#isOpen) throw new Error("Cannot use the store: It is closed");
   }

@@ -43,7 +43,7 @@ export interface Handshake {
   abandon(): void;
 }
 
-type Turn = {
+type ExpectedFrame = {
   readonly kind: HandshakeKind;
   readonly onFrame: (frame: HandshakeFrame) => void | Promise<void>;
   readonly onRefused: (frame: HandshakeFrame) => void;
@@ -63,7 +63,7 @@ const UNUSED = {
  */
 export class HandshakeSession implements Handshake {
   readonly #io: HandshakeIo;
-  #turn: Turn | null = null;
+  #expected: ExpectedFrame | null = null;
   #over = false;
 
   constructor(io: HandshakeIo) {
@@ -78,10 +78,10 @@ export class HandshakeSession implements Handshake {
   /** Sets the kind of the next frame and its handler. `onRefused` sees a refusal in its place. */
   expect(
     kind: HandshakeKind,
-    onFrame: Turn["onFrame"],
-    { onRefused = () => {} }: Partial<Pick<Turn, "onRefused">> = {},
+    onFrame: ExpectedFrame["onFrame"],
+    { onRefused = () => {} }: Partial<Pick<ExpectedFrame, "onRefused">> = {},
   ): void {
-    this.#turn = { kind, onFrame, onRefused };
+    this.#expected = { kind, onFrame, onRefused };
   }
 
   /** Sends a frame. Fields that are not given are zero. */
@@ -106,15 +106,15 @@ export class HandshakeSession implements Handshake {
     if (!parsed.ok) return this.end({ kind: "violated", reason: parsed.reason });
     const { frame } = parsed;
     if (frame.kind === "refuse") {
-      this.#turn?.onRefused(frame);
-      const isProven = this.#turn?.kind === "ready";
+      this.#expected?.onRefused(frame);
+      const isProven = this.#expected?.kind === "ready";
       return this.end({ kind: "refused_by_peer", refusal: frame.refusal, isProven });
     }
-    const turn = this.#turn;
-    if (turn === null || frame.kind !== turn.kind) {
+    const expected = this.#expected;
+    if (expected === null || frame.kind !== expected.kind) {
       return this.end({ kind: "violated", reason: `Step "${frame.kind}" is out of turn` });
     }
-    this.#turn = null;
-    turn.onFrame(frame);
+    this.#expected = null;
+    expected.onFrame(frame);
   }
 }

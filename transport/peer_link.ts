@@ -80,7 +80,7 @@ export class PeerLink {
   #channel: Channel | null = null;
   #cancelTimer: () => void = () => {};
   #failure: Failure | null = null;
-  /** The failures reported since the link was last up. Those of a peer's URLs may take turns. */
+  /** The failures reported since the link was last up. Those of a peer's URLs may alternate. */
   readonly #reported = new Set<string>();
   #droppedCount = 0;
 

@@ -20,13 +20,13 @@ export const auditCommand: Command = {
       summary: "Start recording changes",
       ignoresArgument: true,
       examples: [{ line: "raftkv audit enable", meaning: "Record changes from now on" }],
-      run: (invocation) => turn(invocation, true),
+      run: (invocation) => setAudit(invocation, true),
     }),
     defineCommand({
       name: "disable",
       summary: "Stop recording changes",
       ignoresArgument: true,
-      run: (invocation) => turn(invocation, false),
+      run: (invocation) => setAudit(invocation, false),
     }),
     defineCommand({
       name: "log",
@@ -49,7 +49,7 @@ export const auditCommand: Command = {
   ],
 };
 
-async function turn(invocation: Invocation, audit: boolean): Promise<ExitCode> {
+async function setAudit(invocation: Invocation, audit: boolean): Promise<ExitCode> {
   await using client = connectFor(invocation);
   await client.auth.configure({ audit });
   await invocation.output.result({ json: { audit }, text: `the audit is ${audit ? "on" : "off"}` });

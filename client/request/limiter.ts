@@ -49,7 +49,7 @@ export class Limiter {
   }
 
   /**
-   * Runs work in its turn, with the time that it has left.
+   * Waits for a free slot, and runs the work with the time that it has left.
    *
    * @throws {KvError} `timeout` if its time ends first
    * @throws The signal's reason
@@ -58,7 +58,7 @@ export class Limiter {
     const { timers, places, holdMsMax = Infinity } = this.#options;
     let { timeoutMs } = wait;
     if (this.#running < places) this.#running++;
-    else timeoutMs = await this.#turn(wait);
+    else timeoutMs = await this.#waitForSlot(wait);
     let hasPlace = true;
     const leave = () => {
       if (hasPlace) this.#passOn();
@@ -75,7 +75,7 @@ export class Limiter {
     }
   }
 
-  #turn({ timeoutMs, signal }: WaitOptions): Promise<number> {
+  #waitForSlot({ timeoutMs, signal }: WaitOptions): Promise<number> {
     signal?.throwIfAborted();
     const { timers } = this.#options;
     const arrivalMs = timers.nowMs();

@@ -67,7 +67,7 @@ export class WriteSession {
       } else if (this.#waiters.length === 0 && hasRoom(session, length)) {
         return this.#sequenceOf(session, length);
       } else {
-        const sequence = await this.#waitInTurn(scope, length);
+        const sequence = await this.#waitForSequence(scope, length);
         if (sequence !== null) return sequence;
       }
     }
@@ -106,13 +106,13 @@ export class WriteSession {
     this.#current = { id, nextSequence: 1, pending: new Set(), length: 0 };
   }
 
-  async #waitInTurn(scope: RequestScope, length: number): Promise<SessionSequence | null> {
-    const turn: { sequence: SessionSequence | null } = { sequence: null };
+  async #waitForSequence(scope: RequestScope, length: number): Promise<SessionSequence | null> {
+    const granted: { sequence: SessionSequence | null } = { sequence: null };
     try {
       await scope.limit(scope.remainingMs, (signal) =>
         new Promise<void>((resolve) => {
           const admit = (sequence: SessionSequence | null) => {
-            turn.sequence = sequence;
+            granted.sequence = sequence;
             resolve();
           };
           const waiter = { length, admit };
@@ -127,10 +127,10 @@ export class WriteSession {
         }));
     } catch (error) {
       // The number was assigned while the caller aborted: pass it on.
-      turn.sequence?.release();
+      granted.sequence?.release();
       throw error;
     }
-    return turn.sequence;
+    return granted.sequence;
   }
 
   #sequenceOf(session: OpenSession, length: number): SessionSequence {

@@ -18,7 +18,7 @@ export class OpenRequests {
     this.#open.set(request.requestId, OPEN);
   }
 
-  /** Checks the replies of a turn. `pendingCount` is the number of requests that the parts still have. */
+  /** Checks the replies of a cycle. `pendingCount` is the number of requests that the parts still have. */
   onReplies(replies: readonly Reply<unknown>[], pendingCount: number): void {
     for (const { requestId } of replies) {
       invariant(this.#open.take(requestId) !== undefined, "a request gets one reply at most");

@@ -1,8 +1,8 @@
 // Writes backups on a schedule, and deletes the oldest when they are too many or space is short.
 //
-// Time is divided into intervals, and a node writes a backup if its directory has none of the current
-// one. Members take turns, so those that share a directory write one backup in all. A node that restarts
-// continues the schedule from the names of the files.
+// Time is divided into intervals, and a node writes a backup if its directory has none of the
+// current one. Each member has its own time slot, so those that share a directory write one backup
+// in all. A node that restarts continues the schedule from the names of the files.
 
 import { resolve } from "node:path";
 import { ApiError, type BackupDirectoryJson } from "@raftkv/core/api";
@@ -41,8 +41,8 @@ export class ScheduledBackups {
   readonly #directory: BackupDirectory;
   readonly #stopped = new AbortController();
   readonly #startedMs: number;
-  /** The time between the turns of two members, and between two attempts. */
-  readonly #turnMs: number;
+  /** The time between the slots of two members, and between two attempts. */
+  readonly #slotMs: number;
   /** Null until the node has caught up with a majority. Before that it may not know its store's id. */
   #origin: Pick<RunningStore, "isRestored" | "sinceMs"> | null = null;
   #failure: string | null = null;
@@ -57,7 +57,7 @@ export class ScheduledBackups {
     const { clock } = options.host;
     this.#options = options;
     this.#startedMs = clock.dateMs();
-    this.#turnMs = Math.min(options.intervalMs / TURNS, TURN_MS_MAX);
+    this.#slotMs = Math.min(options.intervalMs / SLOTS, SLOT_MS_MAX);
     this.#directory = new BackupDirectory({
       ...options,
       signal: this.#stopped.signal,
@@ -111,7 +111,7 @@ export class ScheduledBackups {
       this.#running = this.maybeSave().then(() => {
         if (this.#stopped.signal.aborted) return;
         this.#timer?.cancel();
-        this.start(this.#failure === null ? Math.min(this.#turnMs, LOOK_MS_MAX) : this.#turnMs);
+        this.start(this.#failure === null ? Math.min(this.#slotMs, LOOK_MS_MAX) : this.#slotMs);
       });
       this.#reportHangAfter(HANG_MS);
     });
@@ -187,9 +187,9 @@ export class ScheduledBackups {
     const runningMs = Math.abs(clock.dateMs() - this.#startedMs);
     // A new store gets its id once all members have connected. A backup before that stays uncertain.
     if (machine.storeId === null && runningMs < Math.min(intervalMs, ID_WAIT_MS_MAX)) return false;
-    const turn = service.members().findIndex(({ id }) => id === service.nodeId) % TURNS;
+    const slot = service.members().findIndex(({ id }) => id === service.nodeId) % SLOTS;
     const waitedMs = Math.min(clock.dateMs() % intervalMs, runningMs);
-    return turn >= 0 && waitedMs >= turn * this.#turnMs && !this.#hasCurrent;
+    return slot >= 0 && waitedMs >= slot * this.#slotMs && !this.#hasCurrent;
   }
 
   /** Returns the state after a linearizable read, and compares the listed backups with it. */
@@ -288,9 +288,9 @@ function causeOf(error: unknown): string {
 
 const NO_ROOM = "Skipped: A backup would fill the disk, or take the room that the log needs";
 
-/** The number of members whose turns fit into an interval. */
-const TURNS = 10;
-const TURN_MS_MAX = 60_000;
+/** The number of members whose slots fit into an interval. */
+const SLOTS = 10;
+const SLOT_MS_MAX = 60_000;
 /** The longest time between two looks at the directory. */
 const LOOK_MS_MAX = 5_000;
 const CAPTURE_MS_MAX = 10_000;

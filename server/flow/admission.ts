@@ -1,14 +1,15 @@
 // Admission control for the thread: a port has one queue for reads and requests, and one for handshakes.
 //
-// The runtime serves many ready sockets before it polls again or runs a timer, and each may bring many
-// requests. Without a bound, that round grows with the load until heartbeats miss their time, and a write
-// needs several rounds on several nodes. So a round admits only so much work, and leaves the rest to the
-// scheduler. Its cost is estimated and not timed, because the work of many connections is interleaved.
+// After each poll, the runtime serves many ready sockets before it polls again or runs a timer, and
+// each socket may bring many requests. Without a bound, the time between two polls grows with the
+// load. Heartbeats are then late, and so are writes, which need several polls on several nodes. So
+// the node admits only so much work per poll, and leaves the rest to the scheduler. The cost of
+// work is estimated and not timed, because the work of many connections is interleaved.
 
 import type { Clock, Timer } from "../host/host.ts";
 import type { Scheduler } from "../scheduler.ts";
-import { FairQueue, ownerOf, type Sender, type Turn } from "./fair_queue.ts";
-import { BACKLOG_SHARE, ROUND_COST, SLICE_COST, TURN_COST_MIN } from "./limits.ts";
+import { type FairItem, FairQueue, ownerOf, type Sender } from "./fair_queue.ts";
+import { ADMISSION_COST_MIN, BACKLOG_SHARE, POLL_COST, SLICE_COST } from "./limits.ts";
 
 /** The parts of a host that admission control uses. */
 export interface AdmissionHost {
@@ -16,39 +17,39 @@ export interface AdmissionHost {
   readonly scheduler: Pick<Scheduler, "defer">;
 }
 
-/** Asks for a turn of one connection. Returns null if its work may begin at once, and else a promise. */
+/** Asks to admit work of one connection. Returns null if it may begin at once, and else a promise. */
 export type Admit = (cost: number) => Promise<void> | null;
 
-interface Waiting extends Turn {
+interface Waiting extends FairItem {
   readonly sender: Sender;
   /** The cost without the surcharge. */
   readonly ownCost: number;
   readonly begin: () => void;
 }
 
-/** Admits work at once while the round has room, and otherwise by fair queueing. */
+/** Admits work at once up to a limit per poll, and further work by fair queueing. */
 export class Admission {
   readonly #host: AdmissionHost;
   readonly #waiting = new FairQueue<Waiting>();
   /** The cost that each connection has waiting, without surcharges. */
   readonly #backlogs = new WeakMap<Sender, number>();
-  #roundCost = 0;
-  /** Ends the round. */
+  #pollCost = 0;
+  /** Resets `#pollCost`. */
   #timer: Timer | null = null;
 
   constructor(host: AdmissionHost) {
     this.#host = host;
   }
 
-  /** Returns null if work of a connection may begin at once, and else a promise for its turn. */
+  /** Returns null if work of a connection may begin at once, and else a promise of its admission. */
   admit(sender: Sender, cost: number): Promise<void> | null {
     const { clock, scheduler } = this.#host;
     // The largest reads may hold thousands of tiny frames, and only the scheduler rests after those.
-    if (this.#waiting.isEmpty && this.#roundCost < ROUND_COST && cost <= SLICE_COST) {
-      this.#roundCost += Math.max(cost, TURN_COST_MIN);
+    if (this.#waiting.isEmpty && this.#pollCost < POLL_COST && cost <= SLICE_COST) {
+      this.#pollCost += Math.max(cost, ADMISSION_COST_MIN);
       // The count begins anew long before a light load reaches the limit.
-      if (this.#roundCost >= ROUND_COST / 4) {
-        this.#timer ??= clock.setTimer(ROUND_MS_MIN, this.#onRound);
+      if (this.#pollCost >= POLL_COST / 4) {
+        this.#timer ??= clock.setTimer(POLL_MS_MIN, this.#onPoll);
       }
       return null;
     }
@@ -62,26 +63,26 @@ export class Admission {
     );
   }
 
-  /** Ends the timer. Work that waits still gets its turn. */
+  /** Ends the timer. Work that waits is still admitted. */
   close(): void {
     this.#timer?.cancel();
-    this.#onRound();
+    this.#onPoll();
   }
 
-  readonly #onRound = (): void => {
+  readonly #onPoll = (): void => {
     this.#timer = null;
-    this.#roundCost = 0;
+    this.#pollCost = 0;
   };
 
   readonly #slice = (): void => {
-    for (let cost = 0, turn; cost < SLICE_COST && (turn = this.#waiting.take());) {
-      cost += turn.cost;
-      this.#backlogs.set(turn.sender, this.#backlogs.get(turn.sender)! - turn.ownCost);
-      turn.begin();
+    for (let cost = 0, item; cost < SLICE_COST && (item = this.#waiting.take());) {
+      cost += item.cost;
+      this.#backlogs.set(item.sender, this.#backlogs.get(item.sender)! - item.ownCost);
+      item.begin();
     }
     if (!this.#waiting.isEmpty) this.#host.scheduler.defer(this.#slice, "prompt");
   };
 }
 
-/** A timer rings between two rounds. It only resets the count, and is no pause for any work. */
-const ROUND_MS_MIN = 1;
+/** A timer fires between two polls. It only resets the count, and delays no work. */
+const POLL_MS_MIN = 1;

@@ -114,7 +114,7 @@ export class ByteBudget {
   async acquire(sizeBytes: number): Promise<void> {
     if (sizeBytes === 0) return;
     const isTaken = this.#queuedBytes === 0 && this.maybeTake(sizeBytes);
-    if (!isTaken && !await this.#takeInTurn(sizeBytes)) {
+    if (!isTaken && !await this.#takeWhenFree(sizeBytes)) {
       throw new ApiError("overloaded", "The node is processing too many large requests.");
     }
   }
@@ -134,7 +134,7 @@ export class ByteBudget {
   }
 
   /** Waits for bytes, unless the waiting work has a budget's size already. Returns whether it took them. */
-  async #takeInTurn(sizeBytes: number): Promise<boolean> {
+  async #takeWhenFree(sizeBytes: number): Promise<boolean> {
     if (this.#queuedBytes + sizeBytes > this.sizeBytes) return false;
     this.#queuedBytes += sizeBytes;
     const limit = { clock: this.#clock, waitMsMax: HOLD_WAIT_MS_MAX };

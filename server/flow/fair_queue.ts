@@ -1,6 +1,6 @@
-// Self-clocked fair queueing (Golestani, 1994). An item's turn comes at the virtual time at
-// which it would end if all were served at once. So equal shares are shares of the cost, and a cheap
-// item goes before a costly one that came with it.
+// Self-clocked fair queueing (Golestani, 1994). Items leave in the order of their virtual finish
+// times: the times at which they would end if all were served at once. So each owner gets an equal
+// share of the cost, and a cheap item goes before a costly one that arrived with it.
 
 /** A client. Its credential is empty until it has shown one. */
 export interface Sender {
@@ -8,19 +8,19 @@ export interface Sender {
   readonly address: string;
 }
 
-/** Returns the name of those with whom a client shares a turn. */
+/** Returns the owner of a client's work. Clients with the same owner get one share together. */
 export function ownerOf({ credential, address }: Sender): string {
   return credential || address;
 }
 
-/** Something that waits for a turn. */
-export interface Turn {
+/** An item of a fair queue. */
+export interface FairItem {
   readonly owner: string;
   readonly cost: number;
 }
 
-/** Owners take turns, and so do the items of each owner. */
-export class FairQueue<Item extends Turn> {
+/** A queue that is fair among owners, and then among the items of each owner. */
+export class FairQueue<Item extends FairItem> {
   readonly #owners = new FinishHeap<string>();
   readonly #itemsOf = new Map<string, FinishHeap<Item>>();
 
@@ -37,7 +37,7 @@ export class FairQueue<Item extends Turn> {
     items.add(item, item.cost);
   }
 
-  /** Removes and returns the item whose turn it is. */
+  /** Removes and returns the next item. */
   take(): Item | undefined {
     const owner = this.#owners.take();
     if (owner === undefined) return undefined;
@@ -48,7 +48,7 @@ export class FairQueue<Item extends Turn> {
     return item;
   }
 
-  /** Removes the items that are not to be kept. The others keep their places. */
+  /** Removes the items that are not to be kept. The others keep their order. */
   retain(isKept: (item: Item) => boolean): void {
     for (const [owner, items] of this.#itemsOf) {
       items.retain(isKept);
@@ -58,17 +58,17 @@ export class FairQueue<Item extends Turn> {
   }
 }
 
-interface Place<Item> {
+interface HeapEntry<Item> {
   readonly item: Item;
   /** The virtual time of its end. */
   readonly finish: number;
-  /** Orders places with the same end. */
+  /** Orders entries with the same finish time. */
   readonly arrival: number;
 }
 
 /** A binary heap of items, by the virtual time of their end. */
 class FinishHeap<Item> {
-  #heap: Place<Item>[] = [];
+  #heap: HeapEntry<Item>[] = [];
   #virtualTime = 0;
   #arrivals = 0;
 
@@ -78,15 +78,15 @@ class FinishHeap<Item> {
 
   add(item: Item, cost: number): void {
     const heap = this.#heap;
-    const place = { item, finish: this.#virtualTime + cost, arrival: this.#arrivals++ };
+    const entry = { item, finish: this.#virtualTime + cost, arrival: this.#arrivals++ };
     let at = heap.length;
     while (at > 0) {
       const parent = (at - 1) >> 1;
-      if (compare(heap[parent]!, place) < 0) break;
+      if (compare(heap[parent]!, entry) < 0) break;
       heap[at] = heap[parent]!;
       at = parent;
     }
-    heap[at] = place;
+    heap[at] = entry;
   }
 
   take(): Item | undefined {
@@ -103,19 +103,19 @@ class FinishHeap<Item> {
     for (let at = (this.#heap.length >> 1) - 1; at >= 0; at--) this.#sink(this.#heap[at]!, at);
   }
 
-  /** Puts a place at a position, or as far below it as the order demands. */
-  #sink(place: Place<Item>, from: number): void {
+  /** Puts an entry at a position, or as far below it as the order demands. */
+  #sink(entry: HeapEntry<Item>, from: number): void {
     const heap = this.#heap;
     let at = from;
     for (let child; (child = 2 * at + 1) < heap.length; at = child) {
       if (child + 1 < heap.length && compare(heap[child + 1]!, heap[child]!) < 0) child++;
-      if (compare(place, heap[child]!) < 0) break;
+      if (compare(entry, heap[child]!) < 0) break;
       heap[at] = heap[child]!;
     }
-    heap[at] = place;
+    heap[at] = entry;
   }
 }
 
-function compare(a: Place<unknown>, b: Place<unknown>): number {
+function compare(a: HeapEntry<unknown>, b: HeapEntry<unknown>): number {
   return a.finish - b.finish || a.arrival - b.arrival;
 }

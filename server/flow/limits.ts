@@ -8,10 +8,11 @@ import { FORWARDED_REQUESTS_MAX } from "@raftkv/core/internal";
 // of the requests that wait in a socket.
 
 /**
- * The small requests of one connection that go in one turn. They mostly end together, and their responses
- * then share a write to the socket, which costs as much as the rest of a response.
+ * The number of small requests of one connection that are admitted as one batch. They mostly end
+ * together, and their responses then share a write to the socket, which costs as much as the rest
+ * of a response.
  */
-export const REQUESTS_IN_A_TURN = 16;
+export const BATCH_REQUESTS_MAX = 16;
 /** The cost of a read from a socket, without its bytes. */
 export const READ_COST = 1;
 /** The bytes of a read that cost as much again. */
@@ -21,22 +22,22 @@ export const REQUEST_COST = 4 * READ_COST;
 /** The cost of a TLS handshake, without its reads. */
 export const HANDSHAKE_COST = 8 * REQUEST_COST;
 /** The waiting cost that one slice of the scheduler admits. A larger slice delays the peers' messages. */
-export const SLICE_COST = REQUESTS_IN_A_TURN * REQUEST_COST;
-/** The cost that a node admits at once in a round of the event loop. */
-export const ROUND_COST = 6 * SLICE_COST;
-/** The least that a turn counts in a round. */
-export const TURN_COST_MIN = REQUEST_COST;
+export const SLICE_COST = BATCH_REQUESTS_MAX * REQUEST_COST;
+/** The cost that a node admits at once after one poll of the sockets. */
+export const POLL_COST = 6 * SLICE_COST;
+/** The least that one admission counts toward `POLL_COST`. */
+export const ADMISSION_COST_MIN = REQUEST_COST;
 /**
  * A connection pays this share of the cost that it has waiting as a surcharge. The requests of a busy
  * connection then gather, and share a read.
  */
 export const BACKLOG_SHARE = 1 / 8;
-/** Deno 2.9 completes this many reads and writes in a round. */
+/** Deno 2.9 completes this many reads and writes per poll. */
 const RUNTIME_OPERATIONS_MAX = 128;
 
 invariant(
-  ROUND_COST / TURN_COST_MIN < RUNTIME_OPERATIONS_MAX,
-  "a round leaves no backlog of reads",
+  POLL_COST / ADMISSION_COST_MIN < RUNTIME_OPERATIONS_MAX,
+  "a poll leaves no backlog of reads",
 );
 invariant(SLICE_COST / READ_COST <= RUNTIME_OPERATIONS_MAX, "a slice leaves no backlog of reads");
 invariant(
@@ -48,9 +49,9 @@ invariant(HANDSHAKE_COST <= SLICE_COST, "a handshake fits in a slice");
 // Requests under way.
 
 /** Most requests of an HTTP/2 connection that are handled, or whose response is unsent. */
-export const HANDLERS_MAX = 8 * REQUESTS_IN_A_TURN;
+export const HANDLERS_MAX = 8 * BATCH_REQUESTS_MAX;
 /** The further handlers that its probes and renewals have. */
-export const URGENT_HANDLERS_MAX = 2 * REQUESTS_IN_A_TURN;
+export const URGENT_HANDLERS_MAX = 2 * BATCH_REQUESTS_MAX;
 /** Most small writes that a node has under way. A burst must not need many round trips or syncs. */
 export const SMALL_WRITES_MAX = 8_000;
 /** Most renewals that it has under way. */
@@ -88,7 +89,7 @@ export const LARGE_CALLS_BYTES_MAX = WAITING_BYTES_MAX / 8;
 /** The bodies that an HTTP/2 connection lets in: two of the largest, in the gateway's base64. */
 export const ADMITTED_BYTES_MAX = 4 * LIMITS.requestBytesMax;
 
-invariant(LIMITS.requestBytesMax <= LARGE_CALLS_BYTES_MAX, "the largest call gets its turn");
+invariant(LIMITS.requestBytesMax <= LARGE_CALLS_BYTES_MAX, "the largest call is admitted");
 invariant(
   LARGE_CALLS_BYTES_MAX <= WAITING_SHARE_MAX * BUDGET_BYTES_MIN,
   "the smallest queue refuses no large call, since etcd's clients retry no write",

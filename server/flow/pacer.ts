@@ -4,7 +4,7 @@
 import { BUDGET_MS } from "../scheduler.ts";
 import type { Host } from "../host/host.ts";
 
-/** Runs the steps of each client in order. Clients whose steps wait take turns. */
+/** Runs the steps of each client in order. Clients whose steps wait are served round-robin. */
 export class Pacer {
   readonly #host: Host;
   readonly #waiting = new Map<object, (() => void)[]>();

@@ -1,33 +1,33 @@
 // A priority class of the write queue: the writes that wait, and the cost of those under way.
 
-import { FairQueue, type Turn } from "./fair_queue.ts";
+import { type FairItem, FairQueue } from "./fair_queue.ts";
 
-/** The writes of one connection, which leave in their order. */
-export interface Line<Write> {
+/** The waiting writes of one connection, which leave in the order of their arrival. */
+export interface Flow<Write> {
   readonly writes: Write[];
   /** The time since which it has not been empty. */
   readonly sinceMs: number;
 }
 
-/** Lines take turns while the writes under way cost less than an allowance. */
-export class PriorityClass<Write extends Turn> {
+/** Serves flows by fair queueing, while the cost of the writes under way is below a limit. */
+export class PriorityClass<Write extends FairItem> {
   readonly #costMax: number;
   readonly #bytesMax: number;
-  readonly #turns = new FairQueue<Turn & { readonly line: Line<Write> }>();
+  readonly #flows = new FairQueue<FairItem & { readonly flow: Flow<Write> }>();
   readonly #bytesOf = new Map<string, number>();
   #bytes = 0;
   /** A write that ends subtracts its cost from the object that it was added to. */
   #underWay = { cost: 0 };
 
-  /** Takes the allowance, and the limit for the size of the waiting writes. */
+  /** Takes the concurrency limit, and the limit for the size of the waiting writes. */
   constructor(costMax: number, bytesMax: number) {
     this.#costMax = costMax;
     this.#bytesMax = bytesMax;
   }
 
-  /** Whether any line waits for a turn in this class. */
-  get hasLines(): boolean {
-    return !this.#turns.isEmpty;
+  /** Whether any flow waits in this class. */
+  get hasFlows(): boolean {
+    return !this.#flows.isEmpty;
   }
 
   /** Whether no write waits. */
@@ -48,7 +48,7 @@ export class PriorityClass<Write extends Turn> {
   }
 
   /** Stops counting the writes that are under way. */
-  renewAllowance(): void {
+  forgetUnderWay(): void {
     this.#underWay = { cost: 0 };
   }
 
@@ -70,19 +70,19 @@ export class PriorityClass<Write extends Turn> {
     else this.#bytesOf.set(owner, ownBytes);
   }
 
-  /** Gives a line a turn for its first write. */
-  schedule(line: Line<Write>): void {
-    const { owner, cost } = line.writes[0]!;
-    this.#turns.add({ owner, cost, line });
+  /** Queues a flow, with the cost of its first write. */
+  schedule(flow: Flow<Write>): void {
+    const { owner, cost } = flow.writes[0]!;
+    this.#flows.add({ owner, cost, flow });
   }
 
-  /** Returns the line whose turn it is. Its writes may have left meanwhile. */
-  nextLine(): Line<Write> {
-    return this.#turns.take()!.line;
+  /** Removes and returns the next flow. Its writes may have left meanwhile. */
+  nextFlow(): Flow<Write> {
+    return this.#flows.take()!.flow;
   }
 
-  /** Drops the turns of lines whose writes have left. */
-  dropEmptyLines(): void {
-    this.#turns.retain(({ line }) => line.writes.length > 0);
+  /** Drops the flows whose writes have left. */
+  dropEmptyFlows(): void {
+    this.#flows.retain(({ flow }) => flow.writes.length > 0);
   }
 }

@@ -1,12 +1,15 @@
 // Holds writes back before they are proposed. Every write waits for all entries before it in the log, so
 // a node keeps only a limited amount of its own clients' work there.
 //
-// 1. A connection sends two large puts, A and B, and a small one, C. A is proposed, and uses up the
-//    allowance of the costly class.
-// 2. B waits in the line of its connection. C waits behind B, although the small class has room.
-// 3. Another connection sends a small put. It has no line, and passes the queue.
-// 4. The first connection renews a lease. Renewals have lines and a class of their own, so it overtakes.
-// 5. A gets its result. The costly class picks the next line by fair queueing, and proposes B. The line
+// There are three priority classes: lease renewals, small writes and costly writes. Each has a
+// concurrency limit. The waiting writes of one connection form a flow, and keep their order.
+//
+// 1. A connection sends two large puts, A and B, and a small one, C. A is proposed, and the costly
+//    class reaches its limit.
+// 2. B waits in the flow of its connection. C waits behind B, although the small class has room.
+// 3. Another connection sends a small put. It has no waiting writes, so the put bypasses the queue.
+// 4. The first connection renews a lease. Renewals have their own flows, so it overtakes B and C.
+// 5. A gets its result. The costly class picks the next flow by fair queueing, and proposes B. The flow
 //    then moves to the small class, which proposes C.
 // 6. Had the time of B run out first (deadline.ts), B would have failed as not applied.
 
@@ -17,7 +20,7 @@ import { CopyGroups } from "./copy_groups.ts";
 import { isTooLate } from "./deadline.ts";
 import * as limits from "./limits.ts";
 import { Pacer } from "./pacer.ts";
-import { type Line, PriorityClass } from "./priority_class.ts";
+import { type Flow, PriorityClass } from "./priority_class.ts";
 
 /** A connection with many calls under way. */
 export interface Pipeline {
@@ -32,7 +35,7 @@ export interface QueuedWrite {
   readonly cost: number;
   /** The connection whose writes keep their order, if any. */
   readonly connection: Partial<Pipeline> | undefined;
-  /** Stands for its token. */
+  /** Identifies its access token, for fair queueing. */
   readonly owner: string;
   /** Whether it is a renewal that may overtake all other writes. */
   readonly isRenewal?: boolean;
@@ -50,14 +53,14 @@ export interface WriteQueueOptions {
   readonly host: Host;
   /** The size of the node's budget. */
   readonly budgetBytes?: number;
-  /** Replaces the allowances of small writes and of renewals. */
+  /** Replaces the concurrency limits of small writes and of renewals. */
   readonly writesMax?: number;
 }
 
 interface Waiting {
   readonly write: QueuedWrite;
   readonly priority: PriorityClass<Waiting>;
-  readonly line: Line<Waiting>;
+  readonly flow: Flow<Waiting>;
   readonly owner: string;
   /** In the unit of its class. */
   readonly cost: number;
@@ -72,8 +75,8 @@ export class WriteQueue {
   readonly #small: PriorityClass<Waiting>;
   readonly #costly: PriorityClass<Waiting>;
   readonly #waiting = new Map<QueuedWrite, Waiting>();
-  readonly #lines = new Map<object | undefined, Line<Waiting>>();
-  readonly #renewalLines = new Map<object | undefined, Line<Waiting>>();
+  readonly #flows = new Map<object | undefined, Flow<Waiting>>();
+  readonly #renewalFlows = new Map<object | undefined, Flow<Waiting>>();
   readonly #copies: CopyGroups<QueuedWrite>;
   /** Thousands of writes may time out together, and a failure costs almost as much as a result. */
   readonly #rejections: Pacer;
@@ -97,7 +100,7 @@ export class WriteQueue {
 
   /** Counts a write that may be proposed without the queue, and returns its `onEnd`. Else null. */
   maybePass(cost: number, connection: QueuedWrite["connection"]): (() => void) | null {
-    const isFirst = !this.#small.hasLines && !this.#lines.has(connection);
+    const isFirst = !this.#small.hasFlows && !this.#flows.has(connection);
     const passes = isFirst && this.#small.hasRoom && this.#isSmall(cost, connection);
     return passes ? this.#small.begin(1) : null;
   }
@@ -114,11 +117,11 @@ export class WriteQueue {
       ? Math.min(Math.ceil(write.cost) + limits.ENTRY_COST, limits.PROPOSED_COST_MAX)
       : 1;
     const sinceMs = this.#options.host.clock.nowMs();
-    const line = this.#linesOf(write).getOrInsert(connection ?? write, { writes: [], sinceMs });
-    const waiting = { write, priority, line, owner, cost, sizeBytes, sinceMs };
+    const flow = this.#flowsOf(write).getOrInsert(connection ?? write, { writes: [], sinceMs });
+    const waiting = { write, priority, flow, owner, cost, sizeBytes, sinceMs };
     this.#waiting.set(write, waiting);
     this.#copies.add(write);
-    if (line.writes.push(waiting) === 1) this.#schedule(line, sinceMs);
+    if (flow.writes.push(waiting) === 1) this.#schedule(flow, sinceMs);
     this.#advance(sinceMs);
   }
 
@@ -128,7 +131,7 @@ export class WriteQueue {
     if (waiting !== undefined) this.#propose(waiting, this.#options.host.clock.nowMs());
   }
 
-  /** Rejects the writes whose time is over, and proposes those that fit; to be called after each turn. */
+  /** Rejects the writes whose time is over, and proposes those that fit. Call it after each cycle. */
   advance(): void {
     if (this.#waiting.size > 0) this.#advance(this.#options.host.clock.nowMs());
   }
@@ -155,39 +158,39 @@ export class WriteQueue {
   }
 
   #advance(nowMs: number): void {
-    this.#renewAllowances(nowMs);
+    this.#forgetSlowWrites(nowMs);
     if (nowMs >= this.#sweptAtMs + SWEEP_MS) this.#sweep(nowMs);
     for (;;) {
       const priority = [this.#renewals, this.#small, this.#costly]
-        .find(({ hasRoom, hasLines }) => hasRoom && hasLines);
+        .find(({ hasRoom, hasFlows }) => hasRoom && hasFlows);
       if (priority === undefined) return;
-      const line = priority.nextLine();
-      // The line may have waited here for a write that has timed out since.
-      if (line.writes[0]?.priority === priority) this.#propose(line.writes[0], nowMs);
-      this.#schedule(line, nowMs);
+      const flow = priority.nextFlow();
+      // The flow may have waited here for a write that has timed out since.
+      if (flow.writes[0]?.priority === priority) this.#propose(flow.writes[0], nowMs);
+      this.#schedule(flow, nowMs);
     }
   }
 
-  #renewAllowances(nowMs: number): void {
+  #forgetSlowWrites(nowMs: number): void {
     const { term, leaderId } = this.#options.replica;
-    // What an earlier leader has got may stay without a response until its deadline.
-    if (term !== this.#term) this.#costly.renewAllowance();
+    // Writes sent to an earlier leader may get no response until their deadline.
+    if (term !== this.#term) this.#costly.forgetUnderWay();
     this.#term = term;
     // A renewal counts from the moment at which the leader appends it, so it must not wait for a commit.
     if (leaderId !== null && nowMs >= this.#renewedAtMs + RENEWAL_WAIT_MS_MAX) {
-      this.#renewals.renewAllowance();
+      this.#renewals.forgetUnderWay();
     }
   }
 
-  /** Gives a line its next turn. A copy of a write that is under way needs none. */
-  #schedule(line: Line<Waiting>, nowMs: number): void {
-    for (let first; (first = line.writes[0]) !== undefined;) {
-      if (!this.#copies.isUnderWay(first.write)) return first.priority.schedule(line);
+  /** Queues a flow in the class of its first write. A copy of a write under way is proposed at once. */
+  #schedule(flow: Flow<Waiting>, nowMs: number): void {
+    for (let first; (first = flow.writes[0]) !== undefined;) {
+      if (!this.#copies.isUnderWay(first.write)) return first.priority.schedule(flow);
       this.#propose(first, nowMs);
     }
   }
 
-  /** Proposes a write unless its time is over, and with it the copies that head their lines. */
+  /** Proposes a write unless its time is over, and with it the copies that head their flows. */
   #propose(waiting: Waiting, nowMs: number): void {
     if (this.#maybeExpire(waiting, nowMs)) return;
     const { write, priority, owner, cost, sizeBytes } = waiting;
@@ -199,25 +202,25 @@ export class WriteQueue {
     write.propose(() => {
       this.#copies.delete(write);
       onEnd();
-      // A costly write may end between two turns.
+      // A costly write may end between two cycles of the replica.
       if (priority === this.#costly) this.advance();
     });
     for (const copy of copies) {
       const other = this.#waiting.get(copy);
-      if (other !== undefined && other.line.writes[0] === other) this.#propose(other, nowMs);
+      if (other !== undefined && other.flow.writes[0] === other) this.#propose(other, nowMs);
     }
   }
 
   #sweep(nowMs: number): void {
     this.#sweptAtMs = nowMs;
     for (const waiting of this.#waiting.values()) this.#maybeExpire(waiting, nowMs);
-    for (const priority of [this.#renewals, this.#small, this.#costly]) priority.dropEmptyLines();
+    for (const priority of [this.#renewals, this.#small, this.#costly]) priority.dropEmptyFlows();
   }
 
   /** Rejects a write whose time is over. Its class counts its size until its caller is told. */
   #maybeExpire(waiting: Waiting, nowMs: number): boolean {
-    const { write, priority, line, owner, sizeBytes, sinceMs } = waiting;
-    const wait = { waitedMs: nowMs - sinceMs, standingMs: nowMs - line.sinceMs };
+    const { write, priority, flow, owner, sizeBytes, sinceMs } = waiting;
+    const wait = { waitedMs: nowMs - sinceMs, standingMs: nowMs - flow.sinceMs };
     if (!isTooLate(write.deadlineMs - sinceMs, wait)) return false;
     const failure = this.#options.replica.leaderId === null ? NO_LEADER : OVERLOADED;
     this.#remove(waiting);
@@ -230,14 +233,14 @@ export class WriteQueue {
   }
 
   #remove(waiting: Waiting): void {
-    const { write, line: { writes } } = waiting;
+    const { write, flow: { writes } } = waiting;
     this.#waiting.delete(write);
     writes.splice(writes.indexOf(waiting), 1);
-    if (writes.length === 0) this.#linesOf(write).delete(write.connection ?? write);
+    if (writes.length === 0) this.#flowsOf(write).delete(write.connection ?? write);
   }
 
-  #linesOf({ isRenewal }: QueuedWrite): Map<object | undefined, Line<Waiting>> {
-    return isRenewal ? this.#renewalLines : this.#lines;
+  #flowsOf({ isRenewal }: QueuedWrite): Map<object | undefined, Flow<Waiting>> {
+    return isRenewal ? this.#renewalFlows : this.#flows;
   }
 }
 

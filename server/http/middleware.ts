@@ -135,25 +135,25 @@ export function withBody<Service extends ServingNode>(
     if (body === undefined) return receiveStream(c, () => handler(c));
     request.body = body;
     if (body.length <= SMALL_REQUEST_BYTES && decoding?.free !== 0) return handler(c);
-    return handleInTurn(c, () => handler(c));
+    return handleInOrder(c, () => handler(c));
   };
 }
 
 /** Handles a request after the earlier writes of its connection, and holds later ones until it is parsed. */
-async function handleInTurn(
+async function handleInOrder(
   c: ClusterContext,
   handle: () => Promise<Response>,
 ): Promise<Response> {
   const request = c.get("raftkv");
   const { service, caller, body } = request;
   const parsed = Promise.withResolvers<unknown>();
-  const turn = messageOf(c.req.raw)?.decoding?.reserve();
-  void Promise.allSettled([parsed.promise]).then(turn?.end);
+  const ticket = messageOf(c.req.raw)?.decoding?.reserve();
+  void Promise.allSettled([parsed.promise]).then(ticket?.end);
   const isLarge = body.length > SMALL_REQUEST_BYTES;
   try {
     return await service.budget.hold(isLarge ? body.length : 0, async () => {
       if (isLarge) await requireToken(service, caller);
-      await turn?.ready;
+      await ticket?.ready;
       if (isLarge) await service.host.scheduler.pause();
       const responding = handle();
       parsed.resolve(request.parsing);

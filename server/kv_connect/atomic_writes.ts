@@ -67,7 +67,7 @@ export class AtomicWrites {
       await this.#admit(call, command, sendHead !== undefined && mayBeRefused(command));
       if (sendHead !== undefined) await this.#checkQuota(call, command);
       await sendHead?.();
-      const result = await this.#proposeInTurn(call, command)
+      const result = await this.#proposeOrQueue(call, command)
         .catch((thrown) => this.#explain(call, command, thrown));
       this.#revision = Math.max(this.#revision, result.revision);
       return outputOf(result);
@@ -115,8 +115,8 @@ export class AtomicWrites {
     if (failure !== null) throw failure;
   }
 
-  /** Proposes a small write at once, and a large one in its turn. */
-  async #proposeInTurn(call: DatabaseCall, command: AtomicWriteCommand): Promise<TxnResponse> {
+  /** Proposes a small write at once. A large one queues behind other large ones. */
+  async #proposeOrQueue(call: DatabaseCall, command: AtomicWriteCommand): Promise<TxnResponse> {
     const { caller, connection, timeoutMs } = call;
     const propose = (timeoutMs: number) =>
       command.once === undefined

@@ -1,9 +1,9 @@
 // Subjects the bytes of a connection to admission control, before any protocol decodes them.
 //
-// Deno 2.9 completes at most 128 reads and writes in a round, and reverses the order of those that are
-// left. While such a backlog lasts, the sockets in its middle are never read, even a peer's or one with a
-// renewal. So once many reads end in a round, further readers wait here, in a fair order. The rounds then
-// stay short, and the runtime keeps no backlog.
+// Deno 2.9 completes at most 128 reads and writes per poll, and reverses the order of those that
+// are left. While such a backlog lasts, the sockets in its middle are never read, even a peer's or
+// one with a renewal. So once many reads end in one poll, further readers wait here, in a fair
+// order. The runtime then polls often, and keeps no backlog.
 
 import { BYTES_PER_COST, READ_COST } from "../flow/limits.ts";
 import type { Admit } from "../flow/mod.ts";
@@ -23,7 +23,7 @@ export class AdmittedStream implements ByteStream {
   }
 
   read(space: Uint8Array): Promise<number | null> {
-    return this.#raw.read(space).then(this.#inTurn);
+    return this.#raw.read(space).then(this.#whenAdmitted);
   }
 
   write(bytes: Uint8Array): Promise<number> {
@@ -39,11 +39,11 @@ export class AdmittedStream implements ByteStream {
     this.#raw.close();
   }
 
-  readonly #inTurn = (sizeBytes: number | null): Promise<number | null> | number | null => {
+  readonly #whenAdmitted = (sizeBytes: number | null): Promise<number | null> | number | null => {
     if (this.isPeer || sizeBytes === null) return sizeBytes;
-    const turn = this.#admit(READ_COST + sizeBytes / BYTES_PER_COST);
-    if (turn === null) return sizeBytes;
-    return turn.then(() => {
+    const admission = this.#admit(READ_COST + sizeBytes / BYTES_PER_COST);
+    if (admission === null) return sizeBytes;
+    return admission.then(() => {
       if (this.#isClosed) throw CLOSED;
       return sizeBytes;
     });

@@ -50,7 +50,7 @@ export interface GrpcStream extends Client {
   /** Called when the stream has ended, for whatever reason. */
   onEnded: ((reason: GrpcError) => void) | null;
   /** Resolves when the earlier writes of the connection are decoded, or the call ends; null without an order. */
-  readonly turnToDecode: Promise<void> | null;
+  readonly readyToDecode: Promise<void> | null;
 
   /** Puts the call behind the earlier writes of its connection, as soon as its request has arrived whole. */
   keepOrder(): void;

@@ -38,8 +38,8 @@ export class TlsServer {
 
   /**
    * Waits for the first bytes of a connection, and for its handshake if they begin one. Handshakes
-   * take turns by their address, since nothing else tells a peer from a client yet. A turn ends as the
-   * handshake begins, so a client that stalls holds up no other.
+   * are queued fairly by address, since nothing else tells a peer from a client yet. The queue does
+   * not wait for a handshake to end, so a client that stalls holds up no other.
    *
    * @throws {Error} if the connection ends or the handshake fails
    */

@@ -25,7 +25,7 @@ export class AuthTasks {
   #authIndex = 0;
   #owesWarning: boolean;
   #isWaiting = false;
-  /** No attempt begins before this time. The failure of one causes the next turn. */
+  /** No attempt begins before this time. The failure of one causes the next cycle. */
   #dueMs = -Infinity;
 
   constructor(service: AuthService, version: ClusterVersion, options: AuthTaskOptions) {
@@ -48,7 +48,7 @@ export class AuthTasks {
   }
 
   /** Follows the replica. */
-  onTurn(nowMs: number): void {
+  onCycle(nowMs: number): void {
     const { guard, isStopping } = this.#service;
     if (guard.isBehind && this.#authIndex <= this.#service.status().appliedIndex) {
       guard.pendingAuth = null;

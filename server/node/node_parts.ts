@@ -4,14 +4,14 @@ import type { Replica } from "@raftkv/core/replica";
 
 /** The duties of one part. It has only those of the phases that concern it. */
 export interface NodePart {
-  /** Follows every turn of the replica. It is for checks of safety, and for work that requests wait for. */
-  readonly onTurn?: (nowMs: number) => void;
+  /** Called after every cycle of the replica, for checks of safety and work that requests wait for. */
+  readonly onCycle?: (nowMs: number) => void;
   /**
-   * Follows a turn that has changed the node's standing (see `Standing`). For housekeeping, it also
-   * follows a turn every 250 to 750 ms, in every role and without a leader.
+   * Called after a cycle that has changed the node's `Standing`. For housekeeping, it is also
+   * called every 250 to 750 ms, in every role and without a leader.
    */
   readonly review?: (nowMs: number) => void;
-  /** Whether `review` also follows each turn that has applied entries. */
+  /** Whether `review` also follows each cycle that has applied entries. */
   readonly readsState?: true;
   /** Refuses further work that needs several requests to the replica. Returns whether none is left. */
   readonly drain?: () => boolean;
@@ -21,8 +21,8 @@ export interface NodePart {
   readonly close?: () => void | Promise<void>;
 }
 
-/** A turn of the replica that has ended. */
-export interface Turn {
+/** A cycle of the replica that has ended. */
+export interface Cycle {
   readonly nowMs: number;
   readonly hasApplied: boolean;
   /** Whether it has changed the node's standing. */
@@ -35,13 +35,13 @@ const REVIEW_MS = 250;
 /** Runs the phases. */
 export class NodeParts {
   readonly #parts: readonly NodePart[];
-  /** The calls after a turn, in the order of the parts. */
+  /** The calls after a cycle, in the order of the parts. */
   readonly #calls: Record<"always" | "applied" | "all", readonly ((nowMs: number) => void)[]>;
   #reviewAtMs = -Infinity;
 
   constructor(parts: readonly NodePart[]) {
     const callsWith = (isReviewed: (part: NodePart) => boolean) =>
-      parts.flatMap((part) => [part.onTurn, isReviewed(part) ? part.review : undefined])
+      parts.flatMap((part) => [part.onCycle, isReviewed(part) ? part.review : undefined])
         .filter((call) => call !== undefined);
     this.#parts = parts;
     this.#calls = {
@@ -51,8 +51,8 @@ export class NodeParts {
     };
   }
 
-  /** Lets the parts follow a turn. */
-  onTurn({ nowMs, hasApplied, isChanged }: Turn): void {
+  /** Calls the parts after a cycle. */
+  onCycle({ nowMs, hasApplied, isChanged }: Cycle): void {
     const { always, applied, all } = this.#calls;
     const isDue = isChanged || nowMs >= this.#reviewAtMs;
     if (isDue) this.#reviewAtMs = nowMs + REVIEW_MS;
@@ -83,7 +83,7 @@ export class NodeParts {
   }
 }
 
-/** The facts of a node that rarely change, and that its parts must learn in the turn of a change. */
+/** The facts of a node that rarely change, and that its parts must learn in the cycle of a change. */
 export class Standing {
   #facts: readonly unknown[] = [];
 

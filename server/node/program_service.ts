@@ -151,11 +151,11 @@ export class ProgramService extends MachineService<Result> {
   }
 
   override parts(): readonly NodePart[] {
-    const onTurn = () => {
+    const onCycle = () => {
       this.#maybeTrySnapshot();
       this.#reportLoss();
     };
-    return [...super.parts(), { onTurn }];
+    return [...super.parts(), { onCycle }];
   }
 
   #reportLoss(): void {

@@ -47,7 +47,7 @@ export class VersionGate {
     return this.#version >= STATE_VERSIONS.deadlines ? oldestPeerProtocolFor(this.#version) : 0;
   }
 
-  /** Reads the output of a turn before any of it is sent or written. */
+  /** Reads the output of a cycle before any of it is sent or written. */
   onReady({ persist, sendNow }: Pick<ReplicaReady<unknown>, "persist" | "sendNow">): void {
     if (this.#versionSetBy === null || this.#version >= STATE_VERSIONS.latest) return;
     // A snapshot brings its version without an entry.

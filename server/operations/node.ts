@@ -51,7 +51,7 @@ export const samples = operation("samples", {
     needs: { kind: "right", right: "metrics" },
     respond: ({ host, monitor, events }) => {
       const nowMs = host.clock.nowMs();
-      // A node without peers and clients has no turns in which to take samples.
+      // A node without peers and clients has no cycles in which to take samples.
       monitor.sampler.onTime(nowMs, events.revision);
       const response: SamplesAnswer = { samples: monitor.sampler.samplesAt(nowMs) };
       return { json: JSON.stringify(response) };

@@ -73,7 +73,7 @@ export interface CallOptions extends TimeLimit {
   readonly caller?: Caller;
   /** The connection of a client that sends many calls at a time. They keep their order. */
   readonly client?: Pipeline | undefined;
-  /** Stands for any other connection. Its writes take their turns together. */
+  /** Stands for any other connection. Its writes form one flow in the write queue. */
   readonly connection?: object | undefined;
 }
 

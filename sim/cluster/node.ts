@@ -1,7 +1,7 @@
 // One node of a simulated cluster: the production replica, in virtual time on simulated storage.
 // `BaseCluster` creates the nodes, and faults crash, pause and slow them.
 //
-// The replica does no I/O, so this file plays the part of the server's event loop. In each turn it
+// The replica does no I/O, so this file plays the part of the server's event loop. In each cycle it
 // gives the replica its inputs, and then carries out the replica's output: it sends messages,
 // writes a batch to storage, replies to clients and sets the timer. It reports each of these events
 // to the observers, which check the invariants.
@@ -48,7 +48,7 @@ export class SimulatedNode<Result> implements ObservableNode {
   readonly saves: SaveQueue;
   /**
    * The milliseconds for which inputs wait for the CPU. Above 0, the node also applies only one
-   * entry in each turn.
+   * entry in each cycle.
    */
   turnMs: number = 0;
   /** The version and quota that the node reports from its next start on; null for no reports. */
@@ -274,10 +274,10 @@ export class SimulatedNode<Result> implements ObservableNode {
     this.#orHalt(() => replica.step(this.clock.now(), input));
   }
 
-  /** Queues an input of a busy node, which later takes all queued inputs in one turn. */
+  /** Queues an input of a busy node, which later takes all queued inputs in one cycle. */
   #enqueue(input: Input): void {
     if (this.#inbox.push(input) > 1) return;
-    const turn = () => {
+    const cycle = () => {
       const inputs = this.#inbox;
       this.#inbox = [];
       for (const each of inputs) {
@@ -285,7 +285,7 @@ export class SimulatedNode<Result> implements ObservableNode {
       }
       this.#drain();
     };
-    this.#options.queue.after(this.turnMs, this.#process.during(turn));
+    this.#options.queue.after(this.turnMs, this.#process.during(cycle));
   }
 
   /** Takes the replica's output and carries it out. */

@@ -55,7 +55,7 @@ export interface OpenRequest {
 /** A request that has not ended. */
 interface Pending<Result> extends OpenRequest {
   readonly onEnd: RequestOptions<Result>["onEnd"];
-  /** The node's running time at its first turn after the deadline; null until then. */
+  /** The node's running time at its first cycle after the deadline; null until then. */
   overdueSinceMs: number | null;
 }
 

@@ -5,7 +5,7 @@ import type { SnapshotMeta } from "@raftkv/core/raft";
 import type { StateSnapshot } from "@raftkv/core/replica";
 import type { NodeStorage } from "../storage/node_storage.ts";
 
-/** The snapshots of one node that are being saved or wait for their turn. */
+/** The snapshots of one node that are being saved or wait to be saved. */
 export class SaveQueue {
   readonly #storage: NodeStorage;
   readonly #onEnd: (meta: SnapshotMeta | null) => void;

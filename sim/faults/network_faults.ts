@@ -156,8 +156,8 @@ export const NETWORK_FAULTS: readonly FaultClass[] = [
         const a = phase.anyNode().id;
         const b = phase.anyNode().id;
         phase.note(`flapping: ${a} and ${b}`);
-        for (let turn = 0; turn < 20; turn++) {
-          phase.after(turn * phase.between(20, 400), () => phase.world.breakLink(a, b));
+        for (let count = 0; count < 20; count++) {
+          phase.after(count * phase.between(20, 400), () => phase.world.breakLink(a, b));
         }
       });
     },

@@ -68,7 +68,7 @@ export class AcknowledgedEntries implements Rule {
     this.#outdated.delete(id);
   }
 
-  onTurned({ id }: ObservableNode): void {
+  onCycle({ id }: ObservableNode): void {
     const known = this.#acknowledged.get(id);
     if (known !== undefined) known.index = known.next;
   }

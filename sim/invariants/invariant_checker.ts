@@ -177,7 +177,7 @@ export class InvariantChecker implements NodeObserver {
     this.#onSeen(node);
     const status = node.status();
     if (status === null) return;
-    for (const rule of this.#hooks.onTurned) rule.onTurned!(node, status);
+    for (const rule of this.#hooks.onCycle) rule.onCycle!(node, status);
   }
 
   #onSeen(node: ObservableNode): void {
@@ -293,7 +293,7 @@ type Hooks = { readonly [Moment in keyof Rule]-?: readonly Rule[] };
 function hooksOf(rules: readonly Rule[]): Hooks {
   const looking = (moment: keyof Rule) => rules.filter((rule) => rule[moment] !== undefined);
   return {
-    onTurned: looking("onTurned"),
+    onCycle: looking("onCycle"),
     onStepped: looking("onStepped"),
     onElected: looking("onElected"),
     onCommitting: looking("onCommitting"),

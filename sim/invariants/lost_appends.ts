@@ -96,7 +96,7 @@ export class LostAppends implements Rule {
     if (sent !== undefined) breakSilence(sent, clock.monotonicMs);
   }
 
-  onTurned({ id }: ObservableNode, { role, term }: NodeStatus): void {
+  onCycle({ id }: ObservableNode, { role, term }: NodeStatus): void {
     const byFollower = this.#sent.get(id);
     if (byFollower === undefined) return;
     if (role !== "leader") this.#sent.delete(id);

@@ -28,7 +28,7 @@ export class NoGoingBack implements Rule {
     this.#owed.set(id, disk.lastApplied?.index ?? this.#globalLog.committedIndex);
   }
 
-  onTurned({ id, replica, disk }: ObservableNode, { appliedIndex }: NodeStatus): void {
+  onCycle({ id, replica, disk }: ObservableNode, { appliedIndex }: NodeStatus): void {
     const owed = this.#owed.get(id) ?? 0;
     invariant(
       replica?.hasState !== true || appliedIndex >= owed,

@@ -77,7 +77,7 @@ export class OnlyVotersCampaign implements Rule {
     this.#held.get(id)?.push({ index: configurationIndex, configuration });
   }
 
-  onTurned(node: ObservableNode, status: NodeStatus): void {
+  onCycle(node: ObservableNode, status: NodeStatus): void {
     const known = this.#known.get(node.id);
     if (known === undefined) {
       this.#known.set(node.id, { committed: status.commitIndex, last: status });

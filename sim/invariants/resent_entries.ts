@@ -98,7 +98,7 @@ export class ResentEntries implements Rule {
     }
   }
 
-  onTurned({ id }: ObservableNode, { role, term }: NodeStatus): void {
+  onCycle({ id }: ObservableNode, { role, term }: NodeStatus): void {
     const led = this.#led.get(id);
     if (led === undefined) return;
     if (role !== "leader" || term !== led.term) this.#led.delete(id);

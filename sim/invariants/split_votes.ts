@@ -85,7 +85,7 @@ export class SplitVotes implements Rule {
     if (campaign !== undefined) campaign.isWriting = true;
   }
 
-  onTurned({ disk, id }: ObservableNode, { role, term }: NodeStatus): void {
+  onCycle({ disk, id }: ObservableNode, { role, term }: NodeStatus): void {
     const campaign = this.#campaigns.get(id);
     if (campaign === undefined) return;
     campaign.refused = role === "pre_candidate" ? [...campaign.rivals] : [];

@@ -67,7 +67,7 @@ export class TermAdoption implements Rule {
     }
   }
 
-  onTurned({ id }: ObservableNode, { role, term }: NodeStatus): void {
+  onCycle({ id }: ObservableNode, { role, term }: NodeStatus): void {
     const received = this.#received.get(id);
     invariant(
       received === undefined || term >= received.term,

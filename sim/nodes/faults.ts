@@ -285,7 +285,7 @@ export async function causeFault(
   site: VirtualCluster,
   { faults, dice }: { readonly faults: readonly Fault[]; readonly dice: Dice },
 ): Promise<void> {
-  await site.turn();
+  await site.untilReleased();
   const fault = dice.pick(faults);
   if (fault === undefined) return;
   const machine = (dice.chance(0.3) ? site.leader : undefined) ?? dice.pick([...site.machines])!;
@@ -317,7 +317,7 @@ async function nextWrite(
   const { world, plan } = site;
   await nextOperation(site, machine);
   await world.sleep(dice.between(0, 2 * (plan.syncMs + plan.latencyMs)));
-  await site.turn();
+  await site.untilReleased();
 }
 
 /** Waits for the next disk operation of a machine other than a read, for at most a second. */

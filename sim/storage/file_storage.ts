@@ -148,7 +148,7 @@ export class FileStorage implements NodeStorage {
     let provenBytes: ReadonlyMap<string, number> = new Map();
     const append = () => {
       provenBytes = this.files.segmentBytes;
-      return this.#inTurn(async () => {
+      return this.#exclusively(async () => {
         await this.#withRoom(() => this.#opened.append(batch));
         return this.files.unsynced("log");
       });
@@ -172,7 +172,7 @@ export class FileStorage implements NodeStorage {
 
   compact(through: LogIndex): void {
     this.#options.ledger.compact(through);
-    this.#begin(() => this.#inTurn(() => this.#opened.compact(through)), () => {});
+    this.#begin(() => this.#exclusively(() => this.#opened.compact(through)), () => {});
   }
 
   saveSnapshot(
@@ -216,7 +216,7 @@ export class FileStorage implements NodeStorage {
       if (isSound) await this.#restore(store, meta, restorer);
       return { isSound, unsynced };
     };
-    this.#begin(() => this.#inTurn(install), ({ isSound, unsynced }) => {
+    this.#begin(() => this.#exclusively(install), ({ isSound, unsynced }) => {
       this.#demandSynced("installation", unsynced);
       this.#installing = null;
       if (isSound) this.#options.ledger.adopt(meta);
@@ -341,7 +341,7 @@ export class FileStorage implements NodeStorage {
   #reclaimLater(): void {
     const reclaim = async () => {
       await this.#sleep(STORAGE_FULL_RETRY_MS);
-      return await this.#inTurn(() => this.#opened.reclaimRoom());
+      return await this.#exclusively(() => this.#opened.reclaimRoom());
     };
     this.#begin(reclaim, (hasRoom) => {
       if (!hasRoom) return this.#reclaimLater();
@@ -351,7 +351,7 @@ export class FileStorage implements NodeStorage {
     });
   }
 
-  #inTurn<T>(call: () => Promise<T>): Promise<T> {
+  #exclusively<T>(call: () => Promise<T>): Promise<T> {
     const result = this.#exclusive.then(call);
     this.#exclusive = result.then(() => {}, () => {});
     return result;

@@ -10,7 +10,7 @@ import { changedQuotas } from "../memory/member_quotas.ts";
 
 /**
  * Returns the most urgent command that is due, or null. Under load, compaction and deadlines may both
- * be due at every call, so they take turns. Every command also sweeps, and expires leases.
+ * be due at every call, so they alternate. Every command also sweeps, and expires leases.
  *
  * @param options `last`: the kind of the command that the leader has proposed before.
  */
@@ -36,8 +36,8 @@ export function maintenanceDue(
     if (quotas !== null) return { kind: "set_quotas", quotas };
   }
   const compactRevision = compactionDue(state, { policy, time });
-  const isTurnOfTime = compactRevision === null || last === "maintain";
-  if (isTurnOfTime && quorumTime !== null && isTimeDue(state, quorumTime, time)) {
+  const prefersTime = compactRevision === null || last === "maintain";
+  if (prefersTime && quorumTime !== null && isTimeDue(state, quorumTime, time)) {
     return { kind: "set_time", ...quorumTime };
   }
   if (compactRevision !== null) return { kind: "maintain", compactRevision };

@@ -106,8 +106,8 @@ class Exchange {
         stream.onDecoded();
         return responding;
       };
-      if (!isLarge && stream.turnToDecode !== null) await stream.turnToDecode;
-      const response = await (isLarge ? this.#inTurn(bytes.length, respond) : respond());
+      if (!isLarge && stream.readyToDecode !== null) await stream.readyToDecode;
+      const response = await (isLarge ? this.#queueLarge(bytes.length, respond) : respond());
       const sending = this.#send(response, call);
       if (sending !== null) await sending;
       this.#count(200, (response as EmptyResponse).header?.revision);
@@ -117,13 +117,16 @@ class Exchange {
     }
   }
 
-  /** Works on a large request in its turn. Further ones wait for its bytes of the budget before they are read. */
-  async #inTurn(sizeBytes: number, work: () => Promise<Message>): Promise<Message> {
+  /**
+   * Queues a large request, and then works on it. Its bytes count in the budget, which delays
+   * reading further ones.
+   */
+  async #queueLarge(sizeBytes: number, work: () => Promise<Message>): Promise<Message> {
     const { budget } = this.#dispatcher.service;
     const { largeRequests } = this.#route;
     budget.take(sizeBytes);
     try {
-      await this.#stream.turnToDecode;
+      await this.#stream.readyToDecode;
       await largeRequests.acquire(sizeBytes);
       await this.#scheduler.pause();
       return await work();

@@ -82,7 +82,7 @@ export class Http1Connection implements Connection {
       next.body = NO_BYTES;
       next = this.#parser.next();
       if (next !== null && !this.#writer.isFull) {
-        // The turn of a read covers only its first request.
+        // The admission of a read covers only its first request.
         await admit(REQUEST_COST);
         continue;
       }

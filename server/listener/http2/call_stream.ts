@@ -82,7 +82,7 @@ export class CallStream extends Http2Stream implements GrpcStream {
     this.#onReceived();
   }
 
-  get turnToDecode(): Promise<void> | null {
+  get readyToDecode(): Promise<void> | null {
     return this.#decoding?.ready ?? null;
   }
 

@@ -178,7 +178,7 @@ export class Http2Connection implements Connection {
 
   /**
    * Sets the window of all streams. In a burst they are tight, so that the requests wait at the client. To
-   * close the connection's window instead would also stop the requests whose turn it is.
+   * close the connection's window instead would also stop the requests that are admitted.
    */
   #fitWindows(): void {
     const { heldBytes, streamWindowBytes, budget } = this.#owner;

@@ -31,10 +31,10 @@ export interface StreamOwner extends ConnectionOptions {
 /** The window of a stream, until the stream asks for more. */
 export const NARROW_WINDOW_BYTES = 65_536;
 
-/** The window of a stream while its connection holds much. A longer request waits for its turn. */
+/** The window of a stream while its connection holds much. A longer request waits for admission. */
 export const TIGHT_WINDOW_BYTES = 256;
 
-/** The window of a body whose turn has come. Limits on bodies bound the memory, not this. */
+/** The window of a body that is admitted. Limits on bodies bound the memory, not this. */
 export const WIDE_WINDOW_BYTES = 67_108_864;
 
 /** A stream copies a body up to this size if it must wait, so that its sender may reuse the memory. */

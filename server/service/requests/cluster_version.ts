@@ -77,8 +77,8 @@ export class ClusterVersion {
     });
   }
 
-  /** Ends the waits that are over; to be called after each turn of the replica. */
-  onTurn(): void {
+  /** Ends the waits that are over; to be called after each cycle of the replica. */
+  onCycle(): void {
     if (this.#waiting.size === 0) return;
     for (const waiting of this.#waiting) {
       const { version, sinceMs, timeoutMs } = waiting;

@@ -161,7 +161,7 @@ export class Proposer {
             else clock.setTimer(Math.min(clock.nowMs() - startMs, REST_MS_MAX), onEnd);
           };
           if (cost < PROPOSED_COST_MAX || requests.isStopping) respond();
-          // The response may be as much work as the entry that this turn has applied.
+          // The response may be as much work as the entry that this cycle has applied.
           else scheduler.defer(respond, "prompt");
         },
         reject: (thrown) => {

@@ -12,7 +12,7 @@
 // - Asleep: it has read all revisions. The feed (revision_feed.ts) keeps it in an interval tree
 //   (range_index.ts), so a write finds the watches of its keys without visiting the others.
 //   Sleeping watches share the feed's position.
-// - Awake: it has revisions to read, and takes turns with the other watches of its stream
+// - Awake: it has revisions to read, and is queued with the other watches of its stream
 //   (watch_queue.ts).
 //
 // Watches of the same events share one message (shared_work.ts). Watches that catch up share one
@@ -188,7 +188,7 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
     if (guard.isEnforced && guard.tokenOf(this.#caller) === undefined) this.recheck();
   }
 
-  /** Gives a watch a turn. The feed calls it. */
+  /** Queues a watch for reading. The feed calls it. */
   onWoken(watch: Watch): void {
     this.#enqueue(watch);
     this.#resume();
@@ -203,7 +203,7 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
       if (this.#work >= STEP_WORK) await this.#pause();
       else if (this.#unchecked !== null) notice = this.#checkNext(this.#unchecked);
       else {
-        if (this.#ready.size > 0) notice = await this.#read(this.#ready.nextTurn(), Infinity);
+        if (this.#ready.size > 0) notice = await this.#read(this.#ready.nextWatch(), Infinity);
         else if (!this.#isInterrupted) await this.#wait();
         if (this.#isInterrupted && this.#unchecked === null) notice ??= { kind: "idle" };
       }
@@ -238,7 +238,7 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
     return !isCurrent || (this.#format.isBatched && this.#node.events.revision - next > LAG_MAX);
   }
 
-  /** Takes the turn of a watch, up to the revision `through`. There may be no notice, though more follow. */
+  /** Reads for one watch, up to the revision `through`. There may be no notice, though more follow. */
   async #read(watch: Watch, through: number): Promise<WatchNotice<Message, Watch> | null> {
     const { events: feed, host: { scheduler } } = this.#node;
     const isBehind = this.#isBehind(watch);
@@ -249,7 +249,7 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
     const messages: Message[] = [];
     let revision = 0;
     let found: Changes | "none" | "compacted";
-    this.#work += TURN_WORK;
+    this.#work += VISIT_WORK;
     while (typeof (found = this.#seek(watch, through)) === "object" && watch.next <= last) {
       if (messages.length > 0 && !isBatch) break;
       const name = this.#nameOf(watch, found);
@@ -285,7 +285,7 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
       if (keys === null) return "compacted";
       const from = countBefore(keys, watch.start);
       const to = countBefore(keys, watch.end);
-      this.#work += Math.min(keys.length, TURN_WORK) + 1;
+      this.#work += Math.min(keys.length, VISIT_WORK) + 1;
       if (from < to) return { revision, keys, from, to };
       const { next, work } = feed.changes.skip(watch, { from: revision + 1, through });
       watch.next = next;
@@ -346,8 +346,8 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
   }
 }
 
-/** The work of a watch's turn, and that of reading an event, or checking or ending a watch. */
-const TURN_WORK = 16;
+/** The work of visiting a watch, and that of reading an event, or checking or ending a watch. */
+const VISIT_WORK = 16;
 const EVENT_WORK = 4;
 /** The work after which a notice takes no further revision. */
 const BATCH_WORK = 4 * STEP_WORK;

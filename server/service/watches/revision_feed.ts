@@ -46,7 +46,7 @@ export class RevisionFeed {
   /** The last revision whose reads are awake. */
   #readRevision: number;
   #authGeneration: object;
-  /** The calls resumed since the last turn of the replica. */
+  /** The calls resumed since the last cycle of the replica. */
   #resumedCount = 0;
   /** The calls that the last deferred slice is to resume; null once it has run. */
   #group: (() => void)[] | null = null;
@@ -112,7 +112,7 @@ export class RevisionFeed {
     });
   }
 
-  /** Lets a call go on: the first ones of a turn at once, and further ones in slices. */
+  /** Lets a call go on: the first ones of a cycle at once, and further ones in slices. */
   resume(call: () => void): void {
     if (++this.#resumedCount <= RESUMED_AT_ONCE_MAX) call();
     else this.#host.scheduler.defer(call);
@@ -160,8 +160,8 @@ export class RevisionFeed {
     else void runSteps(this.#wake(), { scheduler: this.#host.scheduler });
   }
 
-  /** Wakes the calls that the last turn of the replica concerns. */
-  onTurn(): void {
+  /** Wakes the calls that the last cycle of the replica concerns. */
+  onCycle(): void {
     const { revision, compactRevision, auth: { generation } } = this.#machine;
     this.#resumedCount = 0;
     if (this.#readRevision < compactRevision) this.#wakeReadsUpTo(revision);

@@ -4,75 +4,76 @@ import { countWhile } from "@raftkv/core/internal";
 import type { RangeWatch } from "./revision_feed.ts";
 
 /** Watches that read in the order of their arrival. */
-interface Line<Watch> {
+interface Bucket<Watch> {
   /** The next revision of its watches. */
   readonly revision: number;
   readonly watches: Set<Watch>;
   /** A new iterator would pass all deleted watches again. */
-  readonly turns: Iterator<Watch, undefined>;
+  readonly iterator: Iterator<Watch, undefined>;
 }
 
 /**
- * The watches that have revisions to read. Those that are up to date come in the order of their next
- * revisions. Those that catch up get every second turn, so that neither kind waits for the other.
+ * The watches that have revisions to read. Those that are up to date come in the order of their
+ * next revisions. They alternate with those that catch up, so that neither kind waits for the
+ * other.
  */
 export class WatchQueue<Watch extends RangeWatch> {
-  readonly #lineOf = new Map<Watch, Line<Watch>>();
-  /** The lines of the watches that are up to date, the newest revision first. None is empty. */
-  readonly #current: Line<Watch>[] = [];
-  #behind: Line<Watch> | null = null;
-  #isTurnOfBehind = false;
+  readonly #bucketOf = new Map<Watch, Bucket<Watch>>();
+  /** The buckets of the watches that are up to date, the newest revision first. None is empty. */
+  readonly #current: Bucket<Watch>[] = [];
+  #behind: Bucket<Watch> | null = null;
+  #prefersBehind = false;
 
   get size(): number {
-    return this.#lineOf.size;
+    return this.#bucketOf.size;
   }
 
   has(watch: Watch): boolean {
-    return this.#lineOf.has(watch);
+    return this.#bucketOf.has(watch);
   }
 
   watches(): Watch[] {
-    return [...this.#lineOf.keys()];
+    return [...this.#bucketOf.keys()];
   }
 
-  /** Adds a watch, or moves it to the place of its next revision. */
+  /** Adds a watch, or moves it to the bucket of its next revision. */
   set(watch: Watch, { isBehind }: { readonly isBehind: boolean }): void {
     this.delete(watch);
-    const line = isBehind ? this.#behind ??= newLine(0) : this.#lineAt(watch.next);
-    line.watches.add(watch);
-    this.#lineOf.set(watch, line);
+    const bucket = isBehind ? this.#behind ??= newBucket(0) : this.#bucketAt(watch.next);
+    bucket.watches.add(watch);
+    this.#bucketOf.set(watch, bucket);
   }
 
   delete(watch: Watch): void {
-    const line = this.#lineOf.get(watch);
-    if (line === undefined) return;
-    this.#lineOf.delete(watch);
-    line.watches.delete(watch);
-    if (line.watches.size > 0) return;
-    if (line === this.#behind) this.#behind = null;
-    else this.#current.splice(this.#placeOf(line.revision), 1);
+    const bucket = this.#bucketOf.get(watch);
+    if (bucket === undefined) return;
+    this.#bucketOf.delete(watch);
+    bucket.watches.delete(watch);
+    if (bucket.watches.size > 0) return;
+    if (bucket === this.#behind) this.#behind = null;
+    else this.#current.splice(this.#indexOf(bucket.revision), 1);
   }
 
-  /** Returns the watch whose turn it is. The caller must set or delete it before the next turn. */
-  nextTurn(): Watch {
-    this.#isTurnOfBehind = !this.#isTurnOfBehind;
+  /** Returns the watch that reads next. The caller must set or delete it before the next call. */
+  nextWatch(): Watch {
+    this.#prefersBehind = !this.#prefersBehind;
     const current = this.#current.at(-1);
-    const line = this.#isTurnOfBehind ? this.#behind ?? current : current ?? this.#behind;
-    return line!.turns.next().value!;
+    const bucket = this.#prefersBehind ? this.#behind ?? current : current ?? this.#behind;
+    return bucket!.iterator.next().value!;
   }
 
-  #lineAt(revision: number): Line<Watch> {
-    const at = this.#placeOf(revision);
-    if (this.#current[at]?.revision !== revision) this.#current.splice(at, 0, newLine(revision));
+  #bucketAt(revision: number): Bucket<Watch> {
+    const at = this.#indexOf(revision);
+    if (this.#current[at]?.revision !== revision) this.#current.splice(at, 0, newBucket(revision));
     return this.#current[at]!;
   }
 
-  #placeOf(revision: number): number {
-    return countWhile(this.#current, (line) => line.revision > revision);
+  #indexOf(revision: number): number {
+    return countWhile(this.#current, (bucket) => bucket.revision > revision);
   }
 }
 
-function newLine<Watch>(revision: number): Line<Watch> {
+function newBucket<Watch>(revision: number): Bucket<Watch> {
   const watches = new Set<Watch>();
-  return { revision, watches, turns: watches.values() };
+  return { revision, watches, iterator: watches.values() };
 }

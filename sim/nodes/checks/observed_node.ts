@@ -36,7 +36,7 @@ import type { Store } from "../site/store.ts";
 import type { World } from "../world/world.ts";
 import type { DiskLedger } from "./disk_ledger.ts";
 
-/** A process that is about to take its first turn. */
+/** A process that is about to take its first cycle. */
 interface Started {
   readonly machine: Machine;
   readonly parts: LoopParts;

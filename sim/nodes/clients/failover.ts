@@ -66,8 +66,10 @@ export async function startSpecialists(
     }
     await probe();
     const isTurnover = plan.faults.includes("turnover");
-    const inTurn = [...new Set([...founders, ...members])].filter((each) => members.has(each));
-    for (const old of members.size < 3 ? [] : inTurn.slice(0, isTurnover ? Infinity : 1)) {
+    const foundersFirst = [...new Set([...founders, ...members])].filter((each) =>
+      members.has(each)
+    );
+    for (const old of members.size < 3 ? [] : foundersFirst.slice(0, isTurnover ? Infinity : 1)) {
       await world.sleep(LEARN_MS);
       if (isTurnover) await storm.finish("turnover", (job) => replace(job, old));
       else if (dice.chance(0.5)) old.kill();

@@ -34,7 +34,7 @@ export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
         if (dice.chance(0.7)) {
           await orFailure(operator.curl(member).request("POST", "/v1/snapshot"));
         }
-        await site.turn();
+        await site.untilReleased();
         if (job.take("restart", [member]) === undefined) continue;
         await shutDown(job, member);
         await job.pause(10, 1_500);
@@ -149,7 +149,7 @@ function maybePut(
 async function addSmallHost(job: Job): Promise<void> {
   const { site } = job;
   await fill(job, SMALL_QUOTA_BYTES);
-  await site.turn();
+  await site.untilReleased();
   const machine = job.take("lose");
   if (machine === undefined) return;
   await startEmpty(job, machine, { "quota-bytes": `${SMALL_QUOTA_BYTES}` });
@@ -162,7 +162,7 @@ async function addSmallHost(job: Job): Promise<void> {
     );
   }
   site.world.hit("a small host stays a learner");
-  await site.turn();
+  await site.untilReleased();
   await shutDown(job, machine);
   const { "quota-bytes": _small, ...flags } = machine.flags;
   machine.flags = flags;

@@ -160,7 +160,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       if (clone.flags["join"] === undefined && job.dice.chance(0.6)) {
         await runEmptyClone(job, clone);
       } else await runCloneWithData(job, { original, clone });
-      await job.site.turn();
+      await job.site.untilReleased();
       job.site.retire(clone);
     },
   },
@@ -240,7 +240,7 @@ function dismiss(job: Job, machine: Machine): void {
 /** Waits until a former member exits, also if it is started again, and removes its machine. */
 async function retireAfterExit(job: Job, machine: Machine): Promise<void> {
   const { site } = job;
-  await site.turn();
+  await site.untilReleased();
   if (machine.isEnabled || job.dice.chance(0.5)) {
     machine.start();
     while (!await site.world.until(() => machine.hasFailed, EXIT_PATIENCE_MS)) {
@@ -249,7 +249,7 @@ async function retireAfterExit(job: Job, machine: Machine): Promise<void> {
       if (lacksProof(job, machine)) return site.retire(machine);
     }
     site.world.hit("a removed node exits");
-    await site.turn();
+    await site.untilReleased();
   }
   site.retire(machine);
 }

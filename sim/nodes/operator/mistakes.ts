@@ -51,7 +51,7 @@ export const MISTAKES: readonly Procedure[] = [
     async run(job) {
       const { site, dice } = job;
       const backup = await saveBackup(job);
-      await site.turn();
+      await site.untilReleased();
       const isFounded = () => ![...site.members].some(isEmptyFounder);
       if (!isFounded()) await job.until("the first entries at each founder", isFounded);
       const machine = job.take("lose");
@@ -101,7 +101,7 @@ function startWithOldSettings(job: Job, machine: Machine): void {
 async function overlook(job: Job, machine: Machine): Promise<void> {
   await job.pause(300, 8_000);
   if (machine.isStray && machine.run !== null) await checkMajority(job.operator, job.dice);
-  await job.site.turn();
+  await job.site.untilReleased();
 }
 
 /**

@@ -155,17 +155,17 @@ export class Job {
     return machine;
   }
 
-  /** Waits for a condition, and then for the operator's turn. */
+  /** Waits for a condition, and then until nobody holds the cluster. */
   async until(what: string, holds: () => boolean): Promise<void> {
     this.waitsFor = what;
     await this.site.world.until(holds);
-    await this.site.turn();
+    await this.site.untilReleased();
   }
 
-  /** Waits for a random time, and then for the operator's turn. */
+  /** Waits for a random time, and then until nobody holds the cluster. */
   async pause(leastMs: number, mostMs: number): Promise<void> {
     await this.site.world.sleep(this.dice.logUniform(leastMs, mostMs));
-    await this.site.turn();
+    await this.site.untilReleased();
   }
 
   /** Repeats a request until it succeeds. */

@@ -15,7 +15,7 @@ export async function shutDown(job: Job, machine: Machine): Promise<void> {
   machine.isEnabled = false;
   job.waitsFor = `the stop of ${machine.name}`;
   await machine.stop();
-  await job.site.turn();
+  await job.site.untilReleased();
 }
 
 /** Notes that the operator has given up the member on a machine, so that it may lose its vote. */
@@ -78,7 +78,7 @@ export async function untilVoter(
     await lookAfter(job, machine);
     dueMs = world.nowMs + patienceMs;
   }
-  await job.site.turn();
+  await job.site.untilReleased();
 }
 
 /** Whether a committed list that is not joint has the node of a machine as a voter, at its URL. */
@@ -121,12 +121,12 @@ async function lookAfter(job: Job, machine: Machine): Promise<void> {
 
 /** Starts a node on an empty directory, with `--join` and the member that it replaces. */
 async function joinAnew(job: Job, machine: Machine): Promise<void> {
-  await job.site.turn();
+  await job.site.untilReleased();
   loseData(job, machine);
   const { members } = await job.members();
   const { id: _id, cluster: _cluster, replaces, ...kept } = machine.flags;
   const former = members.find(({ id, url }) => url === machine.url || id === replaces);
-  await job.site.turn();
+  await job.site.untilReleased();
   machine.flags = { ...kept, ...trustedFlags(job, machine), ...former && { replaces: former.id } };
   machine.expectedErrors = [];
   machine.start();
@@ -137,7 +137,7 @@ export async function correctUrls(job: Job, machine: Machine): Promise<void> {
   const { operator, site } = job;
   const { run } = machine;
   const known = await urlsKnownTo(job, machine);
-  await site.turn();
+  await site.untilReleased();
   if (known === null || run === null || machine.run !== run) return;
   const staying = operator.trusted.filter(({ nodeId }) => !site.store.dismissed.has(nodeId));
   const present = otherUrls(staying, machine);

@@ -52,7 +52,7 @@ async function upgrade(job: Job, program: BankProgram): Promise<void> {
   const { site, dice } = job;
   const release = ++program.release;
   for (;;) {
-    await site.turn();
+    await site.untilReleased();
     const outdated = [...site.members].filter((each) =>
       (program.processOf(each)?.release ?? program.installed.get(each) ?? release) < release
     );

@@ -3,7 +3,7 @@
 // of every node.
 //
 // It also keeps those actors from disturbing each other. A check or procedure that needs exclusive
-// control calls `hold`. All others await `turn` before they change a machine or the network.
+// control calls `hold`. All others await `untilReleased` before they change a machine or the network.
 //
 // A stray is a node whose data directory does not belong to the current store.
 
@@ -171,16 +171,16 @@ export class VirtualCluster {
    * Waits until nobody holds the cluster. The caller may then change machines and the network,
    * until its next `await`.
    */
-  async turn(): Promise<void> {
-    while (this.#isHeld) await this.world.sleep(TURN_POLL_MS);
+  async untilReleased(): Promise<void> {
+    while (this.#isHeld) await this.world.sleep(HOLD_POLL_MS);
   }
 
   /**
-   * Takes exclusive control of the cluster, ends all faults, and runs `work`. Calls of `turn` wait
+   * Takes exclusive control of the cluster, ends all faults, and runs `work`. Calls of `untilReleased` wait
    * meanwhile.
    */
   async hold(work: () => Promise<void>): Promise<void> {
-    while (this.#isHeld) await this.world.sleep(TURN_POLL_MS);
+    while (this.#isHeld) await this.world.sleep(HOLD_POLL_MS);
     this.#isHeld = true;
     this.endFaults();
     try {
@@ -229,7 +229,7 @@ export class VirtualCluster {
   /** Starts a node after a while, as its service manager does. */
   async startAfter(machine: Machine, delayMs: number): Promise<void> {
     await this.world.sleep(delayMs);
-    await this.turn();
+    await this.untilReleased();
     if (machine.isEnabled) machine.start();
   }
 
@@ -316,7 +316,7 @@ export class VirtualCluster {
   }
 }
 
-const TURN_POLL_MS = 50;
+const HOLD_POLL_MS = 50;
 
 function sharedFlags(plan: Plan): Flags {
   return {

@@ -1,13 +1,13 @@
 // One direction of a link with limited bandwidth. `Network.throttle` creates it for a machine. The
-// sockets that share the link send one chunk at a time, so they take turns.
+// sockets that share the link send one chunk at a time, so they alternate.
 
 import type { World } from "./world.ts";
 
 /**
- * The most bytes that a socket sends in one turn. It is the size of a full TLS record, which a
+ * The most bytes that a socket sends in one chunk. It is the size of a full TLS record, which a
  * receiver can read only once all of it has arrived.
  */
-export const TURN_BYTES_MAX = 16_384;
+export const CHUNK_BYTES_MAX = 16_384;
 
 /** Carries chunks at a fixed rate, first come, first served. */
 export class Bottleneck {

@@ -4,7 +4,7 @@
 // Bytes arrive in order or not at all. During a partition, packets are held back and retransmitted
 // with exponential backoff. The window limits the bytes that were sent and not yet read.
 
-import { type Bottleneck, TURN_BYTES_MAX } from "./bottleneck.ts";
+import { type Bottleneck, CHUNK_BYTES_MAX } from "./bottleneck.ts";
 import type { Process, Resource } from "./process.ts";
 import type { World } from "./world.ts";
 
@@ -185,7 +185,7 @@ export class Socket implements Resource {
       for (const each of queued.splice(0)) this.#depart(each);
       return;
     }
-    const part = packet.subarray(0, TURN_BYTES_MAX);
+    const part = packet.subarray(0, CHUNK_BYTES_MAX);
     bottleneck.carry(part.length, () => {
       if (queued !== this.#queued) return;
       if (part.length === packet.length) queued.shift();
