@@ -6,7 +6,7 @@
  */
 
 export { type RequestEach, survey } from "./commands/health/survey.ts";
-export { judge, type Verdict } from "./commands/health/verdict.ts";
+export { type HealthReport, judge } from "./commands/health/report.ts";
 export { importPairs, writerFor } from "./commands/import/importer.ts";
 export { rebuildFrom } from "./commands/recover/rebuild.ts";
 export { loadBackupFrom } from "./commands/snapshot/backup_file.ts";

@@ -64,7 +64,7 @@ export class Updater {
     const fullKey = prefix + key;
     const timeoutMs = timeoutMsOf(options, this.#context.timeoutMs);
     const limiter = this.#limiters.get(fullKey) ??
-      new Limiter({ timers, obstacle, places: 1, holdMsMax: HOLD_MS_MAX });
+      new Limiter({ timers, obstacle, slots: 1, holdMsMax: HOLD_MS_MAX });
     this.#limiters.set(fullKey, limiter);
     try {
       return await limiter.run({ timeoutMs, signal: options.signal }, async (leftMs) => {

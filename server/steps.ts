@@ -14,7 +14,7 @@ export interface RunOptions {
   readonly call?: { readonly signal: AbortSignal };
   /** Called before other work may change the store. */
   readonly onPause?: () => void;
-  /** The places for large reads, which keep their records in memory until they end. */
+  /** The permits for large reads, which keep their records in memory until they end. */
   readonly largeReads?: { acquire(): Promise<void>; release(): void };
 }
 
@@ -27,15 +27,15 @@ export const LARGE_WORK = 16 * STEP_WORK;
 /** Runs a step's work at once and the rest in slices. Returns the result. */
 export async function runSteps<Result>(steps: Steps<Result>, options: RunOptions): Promise<Result> {
   const { scheduler, hasBegun = false, call, onPause, largeReads } = options;
-  let hasPlace = false;
+  let hasPermit = false;
   try {
     for (let work = 0, pauseAtWork = hasBegun ? 0 : STEP_WORK;;) {
       if (work >= pauseAtWork) {
         pauseAtWork = work + STEP_WORK;
-        if (largeReads !== undefined && !hasPlace && work >= LARGE_WORK) {
+        if (largeReads !== undefined && !hasPermit && work >= LARGE_WORK) {
           onPause?.();
           await largeReads.acquire();
-          hasPlace = true;
+          hasPermit = true;
         }
         if (scheduler.isSpent) {
           onPause?.();
@@ -48,6 +48,6 @@ export async function runSteps<Result>(steps: Steps<Result>, options: RunOptions
       work += step.value;
     }
   } finally {
-    if (hasPlace) largeReads?.release();
+    if (hasPermit) largeReads?.release();
   }
 }

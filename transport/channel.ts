@@ -127,11 +127,11 @@ export class Channel {
 
   #onTick(): void {
     const { keepaliveMs, silentTicksMax, stableTicks } = this.#context.limits;
-    const verdict = this.#keepalive.onTick();
-    if (verdict === "dead") {
+    const action = this.#keepalive.onTick();
+    if (action === "dead") {
       return this.#break(`Peer was silent for ${keepaliveMs * silentTicksMax} ms`);
     }
-    if (verdict === "ping") this.#socket.send(encodePingFrame());
+    if (action === "ping") this.#socket.send(encodePingFrame());
     this.#ticks += 1;
     if (this.#ticks === stableTicks) this.#events.onStable();
     this.#cancelTick = this.#nextTick();

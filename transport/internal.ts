@@ -21,4 +21,4 @@ export { faultOfDates, IS_AUTHORITY, isCurrent, type Role } from "./tls/path_rul
 export { PathSearch } from "./tls/path_search.ts";
 export { peerChainOf } from "./tls/peer_chain.ts";
 export { loadSignatures, verifySignature } from "./tls/signature.ts";
-export { type CertificateVerdict, parseAll, type Shown, Trust } from "./tls/trust.ts";
+export { parseAll, type Shown, Trust, type TrustDecision } from "./tls/trust.ts";

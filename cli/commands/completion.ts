@@ -49,7 +49,7 @@ async function print(
   { output, loadCommands }: Invocation,
   shell: "bash" | "zsh" | "fish",
 ): Promise<number> {
-  const script = scripts[shell](await scripts.placesOf(await loadCommands()));
+  const script = scripts[shell](await scripts.commandNodesOf(await loadCommands()));
   await output.result({ json: { shell, script }, text: script.trimEnd() });
   return EXIT.ok;
 }

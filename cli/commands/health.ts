@@ -10,7 +10,7 @@ import type { Style } from "../terminal/style.ts";
 import { compareContents, describeComparison, hasDifference } from "./health/comparison.ts";
 import { type Split, splitsIn } from "./health/splits.ts";
 import { survey, viewsIn, withoutUnusedEndpoints } from "./health/survey.ts";
-import { judge, type NodeHealth } from "./health/verdict.ts";
+import { judge, type NodeHealth } from "./health/report.ts";
 import { storeOf, type WriteRefusal } from "./health/views.ts";
 
 /** Checks every endpoint separately; fails unless all can serve requests. */

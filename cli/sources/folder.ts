@@ -34,7 +34,7 @@ export interface Folder {
 }
 
 /** A file or folder in the source. */
-interface Place {
+interface SourceItem {
   /** Its path as the user would write it. */
   readonly path: string;
   /** Its path in the source, with slashes; empty for the source itself. */
@@ -86,15 +86,15 @@ class FolderReader implements Folder {
     return this.#versions.entries().every(([link, real]) => realPathOrNull(link) === real);
   }
 
-  visit(place: Place): void {
-    const { path, name, ancestors } = place;
-    let children: Place[] = [];
+  visit(item: SourceItem): void {
+    const { path, name, ancestors } = item;
+    let children: SourceItem[] = [];
     try {
       const real = Deno.realPathSync(path);
       checkTarget(real, ancestors);
       const { isDirectory, isFile, size } = Deno.statSync(real);
       if (isFile) this.values.set(name, readValue(real, { name, size }));
-      else if (isDirectory) children = this.#childrenOf(place, real);
+      else if (isDirectory) children = this.#childrenOf(item, real);
       else throw new Error("It is neither a file nor a folder");
     } catch (error) {
       const isMissing = error instanceof Deno.errors.NotFound;
@@ -106,8 +106,8 @@ class FolderReader implements Folder {
     for (const child of children) this.visit(child);
   }
 
-  #childrenOf({ path, name: own, ancestors }: Place, real: string): Place[] {
-    const children: Place[] = [];
+  #childrenOf({ path, name: own, ancestors }: SourceItem, real: string): SourceItem[] {
+    const children: SourceItem[] = [];
     for (const [child, childPath] of this.#entriesOf(path)) {
       const name = own === "" ? child : `${own}/${child}`;
       const listed = isFolder(childPath) ? `${name}/` : name;

@@ -48,8 +48,8 @@ const nodeLookups: Lookups = {
     const requests = (globalThis as unknown as Runtime).process._getActiveRequests?.() ?? [];
     const hosts = requests.map(({ hostname }) => hostname).filter((each) => each !== undefined);
     const { hostname } = new URL(url);
-    const place = hosts.indexOf(hostname);
-    if (place < NODE_LOOKUPS_MAX) return place < 0 ? null : unanswered(hostname);
+    const index = hosts.indexOf(hostname);
+    if (index < NODE_LOOKUPS_MAX) return index < 0 ? null : unanswered(hostname);
     const running = [...new Set(hosts.slice(0, NODE_LOOKUPS_MAX))].join(" and ");
     return `${unanswered(running)}, and that of ${hostname} waits behind it`;
   },

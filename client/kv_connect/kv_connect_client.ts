@@ -82,7 +82,7 @@ export class KvConnectClient implements AsyncDisposable {
     const discovery = new Discovery({ ...shared, isLearning, mayReach });
     const context = { ...shared, random, discovery, timeoutMs, attemptStepMs: ATTEMPT_STEP_MS };
     const limiter = () =>
-      new Limiter({ timers, places: IN_FLIGHT_MAX, obstacle: () => this.obstacle });
+      new Limiter({ timers, slots: IN_FLIGHT_MAX, obstacle: () => this.obstacle });
     this.timers = timers;
     this.random = random;
     this.#endpoints = endpoints;

@@ -37,8 +37,8 @@ export class Inbox<Event> {
   /** Cancels the alarm, even if it has rung and was not taken yet. */
   cancelAlarm(): void {
     this.#cancelAlarm();
-    const place = this.#events.indexOf("due");
-    if (place >= 0) this.#events.splice(place, 1);
+    const index = this.#events.indexOf("due");
+    if (index >= 0) this.#events.splice(index, 1);
   }
 
   /** Ends the reading, and passes on all events that have come or are still to come. */

@@ -8,8 +8,8 @@ import type { Timers } from "../time/timers.ts";
 export interface LimiterOptions {
   readonly timers: Timers;
   /** The number of calls that run at a time. */
-  readonly places: number;
-  /** The time after which a call that still runs gives its place to the next; never if not given. */
+  readonly slots: number;
+  /** The time after which a call that still runs gives its slot to the next; never if not given. */
   readonly holdMsMax?: number;
   /** Returns the reason why the running calls do not end, if it is known. */
   readonly obstacle?: () => Error | undefined;
@@ -22,7 +22,7 @@ export interface WaitOptions {
 }
 
 interface Waiter {
-  /** Gives it a place. */
+  /** Gives it a slot. */
   readonly admit: () => void;
   previous: Waiter | undefined;
   next?: Waiter | undefined;
@@ -55,14 +55,14 @@ export class Limiter {
    * @throws The signal's reason
    */
   async run<T>(wait: WaitOptions, work: (timeoutMs: number) => Promise<T>): Promise<T> {
-    const { timers, places, holdMsMax = Infinity } = this.#options;
+    const { timers, slots, holdMsMax = Infinity } = this.#options;
     let { timeoutMs } = wait;
-    if (this.#running < places) this.#running++;
+    if (this.#running < slots) this.#running++;
     else timeoutMs = await this.#waitForSlot(wait);
-    let hasPlace = true;
+    let hasSlot = true;
     const leave = () => {
-      if (hasPlace) this.#passOn();
-      hasPlace = false;
+      if (hasSlot) this.#passOn();
+      hasSlot = false;
     };
     const cancel = timers.after(holdMsMax, leave);
     try {

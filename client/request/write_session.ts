@@ -20,7 +20,7 @@ export interface SessionSequence {
   readonly session: string;
   /** The value of the `Idempotency-Key` header. */
   readonly idempotencyKey: string;
-  /** Frees the sequence number's place for another write. */
+  /** Frees the sequence number's slot for another write. */
   release(): void;
 }
 
@@ -118,8 +118,8 @@ export class WriteSession {
           const waiter = { length, admit };
           this.#waiters.push(waiter);
           signal.addEventListener("abort", () => {
-            const place = this.#waiters.indexOf(waiter);
-            if (place >= 0) this.#waiters.splice(place, 1);
+            const index = this.#waiters.indexOf(waiter);
+            if (index >= 0) this.#waiters.splice(index, 1);
             resolve();
             // Shorter writes after this one may fit now.
             if (this.#current !== null) this.#admit(this.#current);

@@ -15,15 +15,15 @@ export async function* entriesOf<T>(
   const { maxItems = Infinity, limit, pageSize = limit } = options;
   if (Number.isNaN(Number(maxItems))) throw new RangeError(`Cannot list: maxItems is ${maxItems}`);
   let left = maxItems;
-  let place: { readonly cursor?: string } = {};
+  let position: { readonly cursor?: string } = {};
   while (left > 0) {
     const most = Math.min(left, pageSize ?? (left === Infinity ? Infinity : PAGE_SIZE_MAX));
     const size = most === Infinity ? {} : { limit: most };
-    const { items, cursor } = await listPage({ ...options, ...place, ...size });
+    const { items, cursor } = await listPage({ ...options, ...position, ...size });
     yield* items as readonly StoredEntry<T>[];
     if (cursor === null) return;
     left -= items.length;
-    place = { cursor };
+    position = { cursor };
   }
 }
 

@@ -1,7 +1,7 @@
 // The connections, incoming and outgoing, whose other side has shown a certificate that the node's CAs
 // accept. When the CAs change, each is judged again.
 
-import { type CertificateVerdict, type Shown, Trust } from "@raftkv/transport/internal";
+import { type Shown, Trust, type TrustDecision } from "@raftkv/transport/internal";
 import type { Host } from "../host/host.ts";
 import type { Credentials } from "./credentials.ts";
 
@@ -31,15 +31,15 @@ export class TrustedConnections {
   }
 
   /** Judges the certificates of a peer. */
-  judge(shown: Shown): CertificateVerdict {
+  judge(shown: Shown): TrustDecision {
     return this.#trust.judge(shown, this.#host.clock.dateMs());
   }
 
   /** Judges a connection. One that is accepted is kept until {@linkcode TrustedConnections.forget}. */
-  admit(connection: CertifiedConnection): CertificateVerdict {
-    const verdict = this.judge(connection);
-    if (verdict.kind === "accepted") this.#open.add(connection);
-    return verdict;
+  admit(connection: CertifiedConnection): TrustDecision {
+    const decision = this.judge(connection);
+    if (decision.kind === "accepted") this.#open.add(connection);
+    return decision;
   }
 
   /** Drops a connection that has ended. */

@@ -73,7 +73,7 @@ export const SECURITY_SETTINGS = {
  * @param node Its own URL, if the settings have one, and whether they name other members.
  * @throws {ConfigError} if they contradict each other
  */
-export function readSecurity(reader: SettingReader, node: NodePlace): SecurityConfig {
+export function readSecurity(reader: SettingReader, node: NodeNetwork): SecurityConfig {
   const secret = reader.read(SECURITY_SETTINGS.secret);
   const secretFile = fileOf(reader, SECURITY_SETTINGS.secretFile);
   if (secret !== null && secretFile !== null) {
@@ -89,12 +89,12 @@ export function readSecurity(reader: SettingReader, node: NodePlace): SecurityCo
   };
 }
 
-interface NodePlace {
+interface NodeNetwork {
   readonly url: string | null;
   readonly hasPeers: boolean;
 }
 
-function readTls(reader: SettingReader, { url, hasPeers }: NodePlace): TlsConfig | null {
+function readTls(reader: SettingReader, { url, hasPeers }: NodeNetwork): TlsConfig | null {
   const { tlsCert, tlsKey, tlsCa, tlsMode } = SECURITY_SETTINGS;
   const given = [tlsCert, tlsKey, tlsCa, tlsMode].find((each) =>
     reader.read<string>(each) !== null

@@ -82,21 +82,21 @@ function configOf(given: GivenSettings): NodeConfig {
 }
 
 /** Returns each place at which the program names a setting, and the value there. */
-function placesOf(
+function mentionsOf(
   options: OpenOptions<TokenSource>,
   setting: Setting<unknown>,
 ): [string, unknown][] {
   const { settings = {} } = options;
   const option = optionOf(setting);
-  const places = spellingsOf(setting).filter((name) => Object.hasOwn(settings, name))
+  const mentions = spellingsOf(setting).filter((name) => Object.hasOwn(settings, name))
     .map((name): [string, unknown] => [inSettings(name), settings[name]]);
-  return option in options ? [[option, Reflect.get(options, option)], ...places] : places;
+  return option in options ? [[option, Reflect.get(options, option)], ...mentions] : mentions;
 }
 
 /** Returns the value of a setting; null if it is not given. */
 function readSetting(options: OpenOptions<TokenSource>, setting: Setting<unknown>): Given | null {
   let first: Given | null = null;
-  for (const [source, value] of placesOf(options, setting)) {
+  for (const [source, value] of mentionsOf(options, setting)) {
     if (value === undefined || isNoOrigin(value, setting)) continue;
     const text = textOf(value, setting);
     if (text === null || setting.parse(text) === null) {
@@ -147,10 +147,10 @@ function checkProtections(options: OpenOptions<TokenSource>, given: GivenSetting
   for (const names of PROTECTIONS) {
     if (names.some((name) => given.has(name))) continue;
     const settings = SETTINGS.filter(({ name }) => names.includes(name));
-    const [place] = settings.flatMap((setting) => placesOf(options, setting));
-    if (place === undefined) continue;
+    const [mention] = settings.flatMap((setting) => mentionsOf(options, setting));
+    if (mention === undefined) continue;
     const reason = "It is undefined: Give a value, or leave the option out to run without it";
-    throw new ConfigError(place[0], reason);
+    throw new ConfigError(mention[0], reason);
   }
 }
 

@@ -18,27 +18,27 @@ const ROW_LENGTH = 256;
 /** The smallest state. */
 export const FIRST_STATE: number = ROW_LENGTH;
 
-/** The place of a state in the text. An `escape`, and a number or literal (`word`), must go on. */
-export type Place = "between" | "string" | "escape" | "word";
+/** The part of the text that a state reads. An `escape`, and a number or literal (`word`), must go on. */
+export type StateKind = "between" | "string" | "escape" | "word";
 
 const STATES_MAX = 72;
 
 /** The next state or the action, for each state and each byte of UTF-8. */
 export const TRANSITIONS: Uint16Array = new Uint16Array(STATES_MAX * ROW_LENGTH);
 
-const places: Place[] = ["between"];
+const kinds: StateKind[] = ["between"];
 
-/** Returns the place of a state. */
-export function placeOf(state: number): Place {
-  return places[state / ROW_LENGTH]!;
+/** Returns the kind of a state. */
+export function kindOf(state: number): StateKind {
+  return kinds[state / ROW_LENGTH]!;
 }
 
 const SPACE = " \t\n\r";
 const DIGITS = "0123456789";
 
 /** Adds a state that has the transitions of another, or none. */
-function newState(place: Place, like = 0): number {
-  const state = (places.push(place) - 1) * ROW_LENGTH;
+function newState(kind: StateKind, like = 0): number {
+  const state = (kinds.push(kind) - 1) * ROW_LENGTH;
   TRANSITIONS.set(TRANSITIONS.subarray(like, like + ROW_LENGTH), state);
   return state;
 }
@@ -54,8 +54,8 @@ function betweenTokens(): number {
 }
 
 /** Returns the state from which one character of each set leads to `after`. */
-function sequence(place: Place, sets: readonly string[], after: number): number {
-  return sets.reduceRight((next, characters) => on(newState(place), characters, next), after);
+function sequence(kind: StateKind, sets: readonly string[], after: number): number {
+  return sets.reduceRight((next, characters) => on(newState(kind), characters, next), after);
 }
 
 function addString(before: number, after: number): void {

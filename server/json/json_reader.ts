@@ -173,11 +173,11 @@ export class JsonReader {
   }
 
   #validate(validator: JsonValidator): void {
-    const verdict = validator.read(this.#until);
+    const result = validator.read(this.#until);
     this.#at = validator.at;
-    if (verdict === "incomplete") return;
-    if (verdict === "invalid") return this.#fail();
-    if (verdict === "too deep") throw tooDeep();
+    if (result === "incomplete") return;
+    if (result === "invalid") return this.#fail();
+    if (result === "too deep") throw tooDeep();
     this.#validator = null;
     this.#sink.onText?.(validator.result);
     this.#afterValue();

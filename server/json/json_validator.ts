@@ -1,11 +1,11 @@
 // Validates an array or object without splitting it into tokens. A value for the store stays text.
 
-import { ACTION, ARRAY, FIRST_STATE, OBJECT, placeOf, TRANSITIONS } from "./json_grammar.ts";
+import { ACTION, ARRAY, FIRST_STATE, kindOf, OBJECT, TRANSITIONS } from "./json_grammar.ts";
 import { RawJson } from "./raw_json.ts";
 import { insideEnd } from "./tokenizer.ts";
 
 /** The result of a slice. */
-export type Verdict = "complete" | "incomplete" | "invalid" | "too deep";
+export type ValidationResult = "complete" | "incomplete" | "invalid" | "too deep";
 
 /** The characters between two checks for a long string, which `insideEnd` passes faster than the table. */
 const RUN_UNITS = 2_048;
@@ -42,20 +42,20 @@ export class JsonValidator {
   }
 
   /** Reads to a position, or to the end of an escape that crosses it. */
-  read(position: number): Verdict {
+  read(position: number): ValidationResult {
     const text = this.#text;
     const until = Math.min(position, text.length);
     // A text may have thousands of short values, so a run is not much longer than all before it.
     while (this.at < until) {
       const units = Math.min(FIRST_RUN_UNITS + 2 * (this.at - this.#start), RUN_UNITS);
-      const verdict = this.#run(Math.min(this.at + units, until));
-      if (verdict !== "incomplete") return verdict;
-      if (placeOf(this.#state) === "string") this.at = insideEnd(text, { from: this.at, until });
+      const result = this.#run(Math.min(this.at + units, until));
+      if (result !== "incomplete") return result;
+      if (kindOf(this.#state) === "string") this.at = insideEnd(text, { from: this.at, until });
     }
     return this.at < text.length ? "incomplete" : this.#refuse(this.#state, this.at);
   }
 
-  #run(until: number): Verdict {
+  #run(until: number): ValidationResult {
     const { written } = encoder.encodeInto(this.#text.slice(this.at, until), runBytes);
     // The loop would load and check an import at each use.
     const { close, skipSpace, endNumber, refuse, openArray } = ACTION;
@@ -90,9 +90,9 @@ export class JsonValidator {
 
   /** Goes to the start of the escape, number or literal that a character has broken off. */
   #refuse(state: number, at: number): "invalid" {
-    const place = placeOf(state);
-    this.at = place === "escape" ? this.#text.lastIndexOf("\\", at - 1) : at;
-    while (place === "word" && isInWord(this.#text.charCodeAt(this.at - 1))) this.at--;
+    const kind = kindOf(state);
+    this.at = kind === "escape" ? this.#text.lastIndexOf("\\", at - 1) : at;
+    while (kind === "word" && isInWord(this.#text.charCodeAt(this.at - 1))) this.at--;
     return "invalid";
   }
 }

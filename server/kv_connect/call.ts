@@ -15,7 +15,7 @@ export interface DatabaseNode {
   readonly outdatedFailure: () => ApiError | null;
   /** Whether the cluster is about to commit the version in which `expireIn` is a deadline. */
   readonly isUpgrading: () => boolean;
-  /** The places for large responses that are being built. */
+  /** The permits for large responses that are being built. */
   readonly largeReads: Semaphore;
   readonly onInternalError: (thrown: unknown) => void;
 }

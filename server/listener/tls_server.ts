@@ -66,10 +66,10 @@ export class TlsServer {
       (socket) => this.#alternativesTo(socket, certificates),
     );
     const connection: CertifiedConnection = { ...shownBy(secure), end: () => stream.abort() };
-    const verdict = this.#clients.admit(connection);
+    const decision = this.#clients.admit(connection);
     secure.once("close", () => this.#clients.forget(connection));
-    const client = verdict.kind === "accepted" ? verdict : null;
-    const fault = verdict.kind === "refused" ? verdict.reason : "It names no host";
+    const client = decision.kind === "accepted" ? decision : null;
+    const fault = decision.kind === "refused" ? decision.reason : "It names no host";
     const reason = secure.isSessionReused() ? `${fault}. ${RESUMED_ADVICE}` : fault;
     const lacking = (what: string) => refusalOf(what, reason);
     return {

@@ -1,4 +1,4 @@
-// Membership: how a node gets its place in a cluster, keeps it, and learns that it has lost it.
+// Membership: how a node gets its identity in a cluster, keeps it, and learns that it has lost it.
 //
 // Raft changes the members through the log (rules M in core/raft/RULES.md). It assumes that an id
 // always means the same disk, and that members can reach each other. In practice operators replace
@@ -7,7 +7,7 @@
 // touch with it.
 //
 // Every data directory therefore has a random incarnation, which the configuration records.
-// ../node/start_node.ts gives a node its place, and core/identity/verdict.ts decides that it has
+// ../node/start_node.ts gives a node its identity, and core/identity/verdict.ts decides that it has
 // lost it.
 //
 // This file starts the tasks of a running node. They choose its peers (peer_connections.ts), find

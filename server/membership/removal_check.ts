@@ -1,4 +1,4 @@
-// Finds out that a node has no place in its cluster. A node that was away when it was removed gets no
+// Finds out that a node is no member of its cluster. A node that was away when it was removed gets no
 // connection to any member and no log entry that says so. A founder that has lost its directory leads
 // a store of its own. Both have to ask, and no election waits for the response.
 

@@ -69,9 +69,9 @@ export class PeerSockets {
       onServer: (shown) => {
         server = { ...shown, end: () => socket.terminate() };
         // The CAs may have changed during the handshake.
-        const verdict = this.#servers.admit(server);
-        if (verdict.kind === "accepted") return;
-        throw new Error(`Refused the server's certificate: ${verdict.reason}`);
+        const decision = this.#servers.admit(server);
+        if (decision.kind === "accepted") return;
+        throw new Error(`Refused the server's certificate: ${decision.reason}`);
       },
       onEnd: () => void (server !== null && this.#servers.forget(server)),
     });

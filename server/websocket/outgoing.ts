@@ -64,8 +64,8 @@ export class Outgoing {
   }
 
   /** Adds a message before or after the others of this turn. */
-  send(message: string, place: "first" | "last" = "last"): void {
-    this.#collect(message, place);
+  send(message: string, position: "first" | "last" = "last"): void {
+    this.#collect(message, position);
     if (this.#isFlushing) return;
     this.#isFlushing = true;
     queueMicrotask(() => {
@@ -108,9 +108,9 @@ export class Outgoing {
     this.#drained?.resolve();
   }
 
-  #collect(message: string, place: "first" | "last"): void {
+  #collect(message: string, position: "first" | "last"): void {
     if (this.#isEnded) return;
-    if (place === "last") this.#messages.push(message);
+    if (position === "last") this.#messages.push(message);
     else this.#messages.unshift(message);
     this.#collectedBytes += message.length;
     // Not only at the end of the turn: one turn can end a thousand requests.

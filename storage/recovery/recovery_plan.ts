@@ -141,14 +141,14 @@ function planSegment(segments: readonly FoundSegment[], place: number): PlannedS
   const { name } = segment;
   const scan = requireScan(segment);
   const next = segments[place + 1];
-  const verdict = decide(SEGMENT_TABLE, {
+  const decision = decide(SEGMENT_TABLE, {
     tail: scan.damage === null ? "clean" : scan.damage.couldBeTorn ? "torn" : "corrupt",
     isSealed: scan.isSealed,
     next: next === undefined ? "none" : startOfNext(next, scan),
     vote: scan.hardState === null ? "unknown" : "known",
   });
-  if (verdict.action !== "refuse") return { name, scan, action: verdict.action };
-  throw refusalOf(verdict, { file: name, offsetBytes: scan.end.offsetBytes, damage: scan.damage });
+  if (decision.action !== "refuse") return { name, scan, action: decision.action };
+  throw refusalOf(decision, { file: name, offsetBytes: scan.end.offsetBytes, damage: scan.damage });
 }
 
 function refusalOf(
@@ -218,16 +218,16 @@ interface SnapshotPlan {
 function planSnapshots(found: readonly FoundSnapshot[], log: RecoveredLog): SnapshotPlan {
   const quarantined: string[] = [];
   for (const [place, snapshot] of found.entries()) {
-    const verdict = decide(SNAPSHOT_TABLE, factsOf(snapshot, log));
-    if (verdict.action === "refuse") {
-      throw refusalOf(verdict, { file: snapshot.name, offsetBytes: null });
+    const decision = decide(SNAPSHOT_TABLE, factsOf(snapshot, log));
+    if (decision.action === "refuse") {
+      throw refusalOf(decision, { file: snapshot.name, offsetBytes: null });
     }
-    if (verdict.action === "skip") quarantined.push(snapshot.name);
-    if (verdict.action === "skip" || verdict.action === "pass") continue;
+    if (decision.action === "skip") quarantined.push(snapshot.name);
+    if (decision.action === "skip" || decision.action === "pass") continue;
     const rest = found.slice(place).map((older) => ({ name: older.name, kept: keptFrom(older) }));
     for (const { name, kept } of rest) if (kept === null) quarantined.push(name);
     const snapshots = rest.flatMap(({ kept }) => kept ?? []);
-    return { quarantined, snapshots, replacesLog: verdict.action === "replace" };
+    return { quarantined, snapshots, replacesLog: decision.action === "replace" };
   }
   return { quarantined, snapshots: [], replacesLog: false };
 }

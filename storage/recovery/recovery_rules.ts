@@ -40,16 +40,16 @@ export interface Refusal {
  * same and adds the missing seal. `drop_last_batch` truncates the batch that the next segment
  * repeats, and seals. Corrupt entries before a later batch are identified, and peers supply them.
  */
-export type SegmentVerdict =
+export type SegmentDecision =
   | { readonly action: "keep" | "truncate" | "seal" | "drop_last_batch" }
   | Refusal;
 
 /** A row applies if all its fields equal the facts. */
-export interface Row<Facts, Verdict> {
+export interface Row<Facts, Decision> {
   /** Facts that the row needs. */
   readonly when: Partial<Facts>;
   /** The decision. */
-  readonly verdict: Verdict;
+  readonly decision: Decision;
 }
 
 /**
@@ -60,71 +60,71 @@ export interface Row<Facts, Verdict> {
  * rotted afterwards looks the same. It is truncated. After a power cut of the whole cluster several
  * nodes have torn writes, and if they were refused, no leader could be elected.
  */
-export const SEGMENT_TABLE: readonly Row<SegmentFacts, SegmentVerdict>[] = [
+export const SEGMENT_TABLE: readonly Row<SegmentFacts, SegmentDecision>[] = [
   {
     when: { tail: "corrupt" },
-    verdict: { action: "refuse", as: "damaged", reason: "Durable records are damaged" },
+    decision: { action: "refuse", as: "damaged", reason: "Durable records are damaged" },
   },
   {
     when: { tail: "clean", isSealed: false, next: "none", vote: "known" },
-    verdict: { action: "keep" },
+    decision: { action: "keep" },
   },
   {
     when: { tail: "torn", isSealed: false, next: "none", vote: "known" },
-    verdict: { action: "truncate" },
+    decision: { action: "truncate" },
   },
   // A node that forgot its vote could vote again in the same term.
   {
     when: { tail: "clean", isSealed: false, next: "none", vote: "unknown" },
-    verdict: { action: "refuse", as: "lost", reason: "The last vote may have been damaged" },
+    decision: { action: "refuse", as: "lost", reason: "The last vote may have been damaged" },
   },
   {
     when: { tail: "torn", isSealed: false, next: "none", vote: "unknown" },
-    verdict: { action: "refuse", as: "lost", reason: "The last vote may have been damaged" },
+    decision: { action: "refuse", as: "lost", reason: "The last vote may have been damaged" },
   },
   // The next segment begins with term and vote, so those of this one are not needed.
   {
     when: { tail: "clean", isSealed: true, next: "continues" },
-    verdict: { action: "keep" },
+    decision: { action: "keep" },
   },
   // Crash between creating the next segment and the seal. No entry is missing, because the next
   // segment starts here.
   {
     when: { tail: "clean", isSealed: false, next: "continues" },
-    verdict: { action: "seal" },
+    decision: { action: "seal" },
   },
   {
     when: { tail: "torn", isSealed: false, next: "continues" },
-    verdict: { action: "seal" },
+    decision: { action: "seal" },
   },
   // Crash during a start, after the last batch was copied to the next segment (rewrite_tail.ts).
   {
     when: { tail: "clean", isSealed: false, next: "repeats" },
-    verdict: { action: "drop_last_batch" },
+    decision: { action: "drop_last_batch" },
   },
   {
     when: { tail: "torn", isSealed: false, next: "repeats" },
-    verdict: { action: "drop_last_batch" },
+    decision: { action: "drop_last_batch" },
   },
   {
     when: { tail: "clean", isSealed: true, next: "repeats" },
-    verdict: { action: "refuse", as: "lost", reason: "The segment after it does not continue it" },
+    decision: { action: "refuse", as: "lost", reason: "The segment after it does not continue it" },
   },
   {
     when: { tail: "clean", isSealed: true, next: "none" },
-    verdict: { action: "refuse", as: "lost", reason: "The segment after it is missing" },
+    decision: { action: "refuse", as: "lost", reason: "The segment after it is missing" },
   },
   {
     when: { tail: "clean", next: "disconnected" },
-    verdict: { action: "refuse", as: "lost", reason: "The segment after it does not continue it" },
+    decision: { action: "refuse", as: "lost", reason: "The segment after it does not continue it" },
   },
   {
     when: { tail: "torn", isSealed: false, next: "disconnected" },
-    verdict: { action: "refuse", as: "lost", reason: "Its end is damaged before a later segment" },
+    decision: { action: "refuse", as: "lost", reason: "Its end is damaged before a later segment" },
   },
   {
     when: { tail: "torn", isSealed: true },
-    verdict: {
+    decision: {
       action: "refuse",
       as: "damaged",
       reason: "Unexpected data after the end of the segment",
@@ -153,79 +153,79 @@ export interface SnapshotFacts {
  * older one. `pass` leaves it and tries an older one. If none is used and the log does not begin at
  * its first entry, the node keeps log and vote, and waits for a snapshot from the leader.
  */
-export type SnapshotVerdict =
+export type SnapshotDecision =
   | { readonly action: "use" | "replace" | "skip" | "pass" }
   | Refusal;
 
 const LOST_ENTRIES = "The log has lost entries that this snapshot covers";
 
 /** Decisions about snapshots, newest first, until one is used. */
-export const SNAPSHOT_TABLE: readonly Row<SnapshotFacts, SnapshotVerdict>[] = [
+export const SNAPSHOT_TABLE: readonly Row<SnapshotFacts, SnapshotDecision>[] = [
   {
     when: { content: "unreadable" },
-    verdict: { action: "skip" },
+    decision: { action: "skip" },
   },
   {
     when: { content: "sound", place: "within" },
-    verdict: { action: "use" },
+    decision: { action: "use" },
   },
   // Received from a leader, or written before this node's own log was synced.
   {
     when: { content: "sound", place: "outside", logReached: false },
-    verdict: { action: "replace" },
+    decision: { action: "replace" },
   },
   {
     when: { content: "sound", place: "outside", logReached: true },
-    verdict: { action: "refuse", as: "lost", reason: LOST_ENTRIES },
+    decision: { action: "refuse", as: "lost", reason: LOST_ENTRIES },
   },
   // Entries between the snapshot and the log are missing.
   {
     when: { content: "sound", place: "below" },
-    verdict: { action: "pass" },
+    decision: { action: "pass" },
   },
   {
     when: { content: "damaged", place: "within" },
-    verdict: { action: "skip" },
+    decision: { action: "skip" },
   },
   {
     when: { content: "damaged", place: "below" },
-    verdict: { action: "skip" },
+    decision: { action: "skip" },
   },
   {
     when: { content: "damaged", place: "outside", logReached: false },
-    verdict: { action: "skip" },
+    decision: { action: "skip" },
   },
   {
     when: { content: "damaged", place: "outside", logReached: true },
-    verdict: { action: "refuse", as: "lost", reason: LOST_ENTRIES },
+    decision: { action: "refuse", as: "lost", reason: LOST_ENTRIES },
   },
   // The file is as it was written, and a later release may read it.
   {
     when: { content: "unloadable", place: "within" },
-    verdict: { action: "pass" },
+    decision: { action: "pass" },
   },
   {
     when: { content: "unloadable", place: "below" },
-    verdict: { action: "pass" },
+    decision: { action: "pass" },
   },
   {
     when: { content: "unloadable", place: "outside", logReached: false },
-    verdict: { action: "pass" },
+    decision: { action: "pass" },
   },
   {
     when: { content: "unloadable", place: "outside", logReached: true },
-    verdict: { action: "refuse", as: "lost", reason: LOST_ENTRIES },
+    decision: { action: "refuse", as: "lost", reason: LOST_ENTRIES },
   },
 ];
 
 /** Returns the decision of the one row that applies. */
-export function decide<Facts extends object, Verdict>(
-  table: readonly Row<Facts, Verdict>[],
+export function decide<Facts extends object, Decision>(
+  table: readonly Row<Facts, Decision>[],
   facts: Facts,
-): Verdict {
+): Decision {
   const rows = table.filter((row) => agrees(row.when, facts));
   invariant(rows.length === 1, "exactly one row decides", () => facts);
-  return rows[0]!.verdict;
+  return rows[0]!.decision;
 }
 
 function agrees<Facts extends object>(when: Partial<Facts>, facts: Facts): boolean {

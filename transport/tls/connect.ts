@@ -58,9 +58,9 @@ export async function connectTls(url: string, options: ConnectTlsOptions): Promi
   try {
     const chain = peerChainOf(socket);
     const shown: Shown = { chain: () => chain, role: { kind: "server", host } };
-    const verdict = new Trust(ca).judge(shown, Date.now());
-    if (verdict.kind === "refused" || !socket.authorized) {
-      const reason = verdict.kind === "refused" ? verdict.reason : socket.authorizationError;
+    const decision = new Trust(ca).judge(shown, Date.now());
+    if (decision.kind === "refused" || !socket.authorized) {
+      const reason = decision.kind === "refused" ? decision.reason : socket.authorizationError;
       throw new Error(`Refused the server's certificate: ${reason}`);
     }
     options.onServer?.(shown);

@@ -1,4 +1,4 @@
-// The one check of the certificates that a peer shows over `node:tls`, in either direction. The verdict
+// The one check of the certificates that a peer shows over `node:tls`, in either direction. The decision
 // of the runtime admits nobody: it accepts any resumed session, checks no dates of a configured CA, and
 // compares only names for version 1. This check needs no memory of earlier handshakes, since a resumed
 // session keeps its whole chain.
@@ -21,7 +21,7 @@ import { faultOfForm, faultOfPath, type Path, type Role } from "./path_rules.ts"
 import { PathSearch } from "./path_search.ts";
 
 /** The result of the check. */
-export type CertificateVerdict =
+export type TrustDecision =
   | {
     readonly kind: "accepted";
     /** The common name of the peer; null unless it has exactly one. */
@@ -38,17 +38,17 @@ export interface Shown {
   readonly role: Role;
 }
 
-/** The most verdicts that one list of CAs remembers. */
-export const VERDICTS_MAX = 4_096;
+/** The most decisions that one list of CAs remembers. */
+export const DECISIONS_MAX = 4_096;
 
-/** A verdict, and the time for which it holds. */
+/** A decision, and the time for which it holds. */
 interface Remembered {
-  readonly verdict: CertificateVerdict;
+  readonly decision: TrustDecision;
   readonly startsMs: number;
   readonly expiresMs: number;
 }
 
-/** One list of CAs. Another list is another object, so that no verdict outlives its CA. */
+/** One list of CAs. Another list is another object, so that no decision outlives its CA. */
 export class Trust {
   readonly #configured: ReadonlyMap<string, Certificate>;
   /** By the digest of role and chain, in the order of their last use. Strangers get no entry. */
@@ -61,13 +61,13 @@ export class Trust {
     this.#configured = new Map(all.map((each) => [each.id, each]));
   }
 
-  /** The signatures that it has checked so far, and the verdicts that it remembers. */
-  get counts(): { readonly signatures: number; readonly verdicts: number } {
-    return { signatures: this.#signatureCount, verdicts: this.#accepted.size };
+  /** The signatures that it has checked so far, and the decisions that it remembers. */
+  get counts(): { readonly signatures: number; readonly decisions: number } {
+    return { signatures: this.#signatureCount, decisions: this.#accepted.size };
   }
 
   /** Judges a peer at a time since 1970. It never throws: an error refuses the peer. */
-  judge({ chain, role }: Shown, nowMs: number): CertificateVerdict {
+  judge({ chain, role }: Shown, nowMs: number): TrustDecision {
     try {
       return this.#judge(chain(), role, nowMs);
     } catch (error) {
@@ -75,7 +75,7 @@ export class Trust {
     }
   }
 
-  #judge(chain: readonly Uint8Array[], role: Role, nowMs: number): CertificateVerdict {
+  #judge(chain: readonly Uint8Array[], role: Role, nowMs: number): TrustDecision {
     if (chain.length === 0) return { kind: "refused", reason: "Send one of X.509 version 3" };
     const key = digestOf(chain, role);
     let known = this.#accepted.get(key);
@@ -85,16 +85,16 @@ export class Trust {
       if (typeof path === "string") return { kind: "refused", reason: path };
       const [{ subject: { commonName } }] = path;
       known = {
-        verdict: { kind: "accepted", commonName, hasHost: hostsOf(path[0]).length > 0 },
+        decision: { kind: "accepted", commonName, hasHost: hostsOf(path[0]).length > 0 },
         startsMs: Math.max(...path.map(({ startsMs }) => startsMs)),
         expiresMs: Math.min(...path.map(({ expiresMs }) => expiresMs)),
       };
     }
     this.#accepted.set(key, known);
-    if (this.#accepted.size > VERDICTS_MAX) {
+    if (this.#accepted.size > DECISIONS_MAX) {
       this.#accepted.delete(this.#accepted.keys().next().value!);
     }
-    return known.verdict;
+    return known.decision;
   }
 
   /** Returns a path that keeps all rules, or the reason why there is none. */

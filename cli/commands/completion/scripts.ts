@@ -5,32 +5,34 @@ import { type Command, flagsOf, walk } from "../../command.ts";
 import type { Flag } from "../../flag.ts";
 import { COMMON_FLAGS } from "../../parse/common_flags.ts";
 
-/** A place in the tree, and the words that may follow. */
-export interface Place {
+/** A node of the tree of commands, and the words that may follow. */
+export interface CommandNode {
   /** The words that lead here, such as `raftkv member add`. */
   readonly path: string;
   readonly subcommands: readonly Command[];
   readonly flags: readonly Flag[];
 }
 
-/** Returns the places of the program and of all its commands. */
-export async function placesOf(commands: readonly Command[]): Promise<readonly Place[]> {
-  const places = await Array.fromAsync(walk(commands), async ({ path, command }) => ({
+/** Returns the nodes of the program and of all its commands. */
+export async function commandNodesOf(
+  commands: readonly Command[],
+): Promise<readonly CommandNode[]> {
+  const nodes = await Array.fromAsync(walk(commands), async ({ path, command }) => ({
     path: `raftkv ${path}`,
     subcommands: command.subcommands ?? [],
     flags: await flagsOf(command),
   }));
-  return [{ path: "raftkv", subcommands: commands, flags: [] }, ...places];
+  return [{ path: "raftkv", subcommands: commands, flags: [] }, ...nodes];
 }
 
 /** Returns the script for bash. */
-export function bash(places: readonly Place[]): string {
+export function bash(nodes: readonly CommandNode[]): string {
   return `_raftkv() {
   local current="\${COMP_WORDS[COMP_CWORD]}" typed
   # COMP_WORDS would split a URL at its colons. The dot stands in for an empty last word.
   read -a typed <<< "\${COMP_LINE:0:COMP_POINT}."
   set -- "\${typed[@]:1:\${#typed[@]}-2}"
-${selectOffers(places, (word) => word)}
+${selectOffers(nodes, (word) => word)}
   COMPREPLY=($(compgen -W "\${offers[*]}" -- "$current"))
 }
 complete -o default -F _raftkv raftkv
@@ -38,12 +40,12 @@ complete -o default -F _raftkv raftkv
 }
 
 /** Returns the script for zsh. */
-export function zsh(places: readonly Place[]): string {
+export function zsh(nodes: readonly CommandNode[]): string {
   return `#compdef raftkv
 _raftkv() {
   local current="$PREFIX"
   set -- "\${(@)words[2,CURRENT-1]}"
-${selectOffers(places, (word, summary) => quoted(`${word}:${summary}`))}
+${selectOffers(nodes, (word, summary) => quoted(`${word}:${summary}`))}
   if (( $#offers )); then _describe raftkv offers; else _files; fi
 }
 # In a directory of $fpath this file is the function itself, at the first TAB.
@@ -53,12 +55,12 @@ if [[ "$funcstack[1]" == _raftkv ]]; then _raftkv "$@"; else compdef _raftkv raf
 
 /** Returns code for bash and zsh that sets `offers` from the words in `$@` and `$current`. */
 function selectOffers(
-  places: readonly Place[],
+  nodes: readonly CommandNode[],
   offer: (word: string, summary: string) => string,
 ): string {
   const list = (items: readonly (Command | Flag)[], dashes = "") =>
     items.map(({ name, summary }) => offer(dashes + name, summary)).join(" ");
-  const cases = places.map(({ path, subcommands, flags }) =>
+  const cases = nodes.map(({ path, subcommands, flags }) =>
     `    '${path}') offers=(${list(subcommands)}) flags=(${list(flags, "--")}) ;;`
   );
   return `  local place=raftkv skip="" word
@@ -68,9 +70,9 @@ function selectOffers(
     case "$place $word" in
       *' --') skip=1; break ;;
       ${
-    flagsWithValues(places).map((pattern) => pattern.replaceAll(" ", "\\ ")).join("|")
+    flagsWithValues(nodes).map((pattern) => pattern.replaceAll(" ", "\\ ")).join("|")
   }) skip=1 ;;
-      ${places.map(({ path }) => quoted(path)).join("|")}) place="$place $word" ;;
+      ${nodes.map(({ path }) => quoted(path)).join("|")}) place="$place $word" ;;
     esac
   done
   case "$place" in
@@ -81,10 +83,10 @@ ${cases.join("\n")}
 }
 
 /** Returns the script for fish. */
-export function fish(places: readonly Place[]): string {
+export function fish(nodes: readonly CommandNode[]): string {
   const option = ({ name, value, summary }: Flag) =>
     `-l ${name}${value === undefined ? "" : " -r"} -d ${quoted(summary)}`;
-  const offers = places.flatMap(({ path, subcommands, flags }) =>
+  const offers = nodes.flatMap(({ path, subcommands, flags }) =>
     [
       ...subcommands.map(({ name, summary }) => `-f -a ${name} -d ${quoted(summary)}`),
       ...flags.map(option),
@@ -96,9 +98,9 @@ export function fish(places: readonly Place[]): string {
   for word in (commandline -opc)[2..-1]
     if test $skip = 1; set skip 0; continue; end
     switch "$place $word"
-      case ${flagsWithValues(places).map(quoted).join(" ")}
+      case ${flagsWithValues(nodes).map(quoted).join(" ")}
         set skip 1
-      case ${places.map(({ path }) => quoted(path)).join(" ")}
+      case ${nodes.map(({ path }) => quoted(path)).join(" ")}
         set place "$place $word"
     end
   end
@@ -109,8 +111,8 @@ ${[...COMMON_FLAGS.map(option), ...offers].map((offer) => `complete -c raftkv ${
 }
 
 /** Returns patterns such as `raftkv put --ttl` for the flags whose value is the next word. */
-function flagsWithValues(places: readonly Place[]): readonly string[] {
-  return [{ path: "*", flags: COMMON_FLAGS }, ...places].flatMap(({ path, flags }) =>
+function flagsWithValues(nodes: readonly CommandNode[]): readonly string[] {
+  return [{ path: "*", flags: COMMON_FLAGS }, ...nodes].flatMap(({ path, flags }) =>
     flags.filter(({ value }) => value !== undefined).map(({ name }) => `${path} --${name}`)
   );
 }

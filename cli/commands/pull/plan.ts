@@ -65,17 +65,19 @@ export function planPull(keys: readonly Wanted[], target: Target): PullPlan {
   const files: string[] = [];
   for (const wanted of usable) {
     const { name } = wanted;
-    const place = disk.placeOf(name, deletions);
+    const location = disk.locationOf(name, deletions);
     // Of the keys `a` and `a/b`, the one that the folder already shows wins, and otherwise `a/b`.
-    if ("reason" in place || place.old === null && keyFolders.has(name)) {
-      const reason = "reason" in place ? place.reason : "other keys need its name for a folder";
+    if ("reason" in location || location.old === null && keyFolders.has(name)) {
+      const reason = "reason" in location
+        ? location.reason
+        : "other keys need its name for a folder";
       skipped.push({ name, reason });
       continue;
     }
-    const { old, nearestFolder } = place;
+    const { old, nearestFolder } = location;
     files.push(name);
     folders.add(nearestFolder);
-    for (const obstacle of place.obstacles) obstacles.add(obstacle);
+    for (const obstacle of location.obstacles) obstacles.add(obstacle);
     const path = join(target.folder, name);
     const isEqual = old !== null && hasContent({ path, size: old.size }, wanted);
     if (!isEqual) writes.push({ ...wanted, old, nearestFolder });
@@ -118,8 +120,8 @@ class Spellings {
   }
 }
 
-/** The place of a key's file, or the reason why it has none. */
-type Place =
+/** The location of a key's file, or the reason why it has none. */
+type Location =
   | { readonly reason: string }
   | Pick<Write, "old" | "nearestFolder"> & Pick<PullPlan, "obstacles">;
 
@@ -147,7 +149,7 @@ class Disk {
     return this.#listing ??= this.#list("", { files: [], folders: [], others: [] });
   }
 
-  placeOf(name: string, deletions: ReadonlySet<string>): Place {
+  locationOf(name: string, deletions: ReadonlySet<string>): Location {
     let nearestFolder = "";
     for (const folder of foldersOf(name)) {
       const found = this.#find(folder);

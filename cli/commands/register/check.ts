@@ -9,7 +9,7 @@ const PAUSE_MS = 1_000;
 const TIMEOUT_MS = 2_000;
 const FAILURES_TO_UNLIST = 3;
 
-/** A URL to check, and the receivers of the verdicts. */
+/** A URL to check, and the receivers of the results. */
 interface Check {
   readonly url: URL;
   readonly listing: Pick<Listing, "setServing">;

@@ -14,11 +14,11 @@ export class KeySet {
   #size = 0;
 
   has(key: Key): boolean {
-    return this.#slots[this.#placeOf(key)] !== undefined;
+    return this.#slots[this.#slotOf(key)] !== undefined;
   }
 
   add(key: Key): void {
-    const at = this.#placeOf(key);
+    const at = this.#slotOf(key);
     if (this.#slots[at] !== undefined) return;
     this.#slots[at] = key;
     this.#size++;
@@ -33,11 +33,11 @@ export class KeySet {
   #grow(): void {
     const keys = this.keys();
     this.#slots = emptySlots(this.#slots.length * 2);
-    for (const key of keys) this.#slots[this.#placeOf(key)] = key;
+    for (const key of keys) this.#slots[this.#slotOf(key)] = key;
   }
 
   /** Returns the slot of the key, or the free one for it. */
-  #placeOf(key: Key): number {
+  #slotOf(key: Key): number {
     const slots = this.#slots;
     const last = slots.length - 1;
     let at = hashOf(key) & last;

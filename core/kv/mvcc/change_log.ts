@@ -63,9 +63,9 @@ export class ChangeLog {
   forget(revision: number): void {
     this.#close();
     this.#decoded.delete(revision);
-    const place = revision % CHUNK_REVISIONS;
-    if (place === CHUNK_REVISIONS - 1) this.#chunks.delete(chunkOf(revision));
-    else this.#chunks.get(chunkOf(revision))?.fill(undefined, place, place + 1);
+    const slot = revision % CHUNK_REVISIONS;
+    if (slot === CHUNK_REVISIONS - 1) this.#chunks.delete(chunkOf(revision));
+    else this.#chunks.get(chunkOf(revision))?.fill(undefined, slot, slot + 1);
   }
 
   /** Returns the keys of the present revisions. Dropping a revision does not affect it. */
@@ -89,10 +89,10 @@ export class ChangeLog {
       chunk = new Array<ChangedKeys>(CHUNK_REVISIONS).fill(undefined);
       this.#chunks.set(chunkOf(revision), chunk);
     }
-    const place = revision % CHUNK_REVISIONS;
-    const before = chunk[place];
-    if (before === undefined) chunk[place] = keys.length === 1 ? keys[0] : [join("", keys)];
-    else if (typeof before === "string") chunk[place] = [join("", [before, ...keys])];
+    const slot = revision % CHUNK_REVISIONS;
+    const before = chunk[slot];
+    if (before === undefined) chunk[slot] = keys.length === 1 ? keys[0] : [join("", keys)];
+    else if (typeof before === "string") chunk[slot] = [join("", [before, ...keys])];
     // A snapshot has the keys in their order, so that those of a revision may come one by one.
     else before.push(join(before.at(-1)!.length < SHORT_LENGTH ? before.pop()! : "", keys));
   }

@@ -14,8 +14,8 @@ export interface Page {
   readonly addresses: Address[];
 }
 
-/** The place of a key in its page. */
-export interface Place {
+/** The location of a key in its page. */
+export interface Location {
   readonly page: Page;
   /** The position of the first record that is not before the key. */
   readonly at: number;
@@ -30,7 +30,7 @@ export const PAGE_RECORDS_MAX = 128;
 export const PAGE_RECORDS_MIN = 32;
 
 /** Searches a page. */
-export function placeIn(page: Page, key: Key, arena: ArenaReader): Place {
+export function locationIn(page: Page, key: Key, arena: ArenaReader): Location {
   const { addresses } = page;
   let low = 0;
   let high = addresses.length;

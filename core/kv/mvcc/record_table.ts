@@ -7,11 +7,11 @@ import { type Key, KEY_FIRST } from "../records/key.ts";
 import { type NewRecord, store, StoredRecord } from "../records/stored_record.ts";
 import { type Pair, Tree, type TreeReader, type TreeView, type Visit } from "../records/tree.ts";
 import {
+  type Location,
+  locationIn,
   type Page,
   PAGE_RECORDS_MAX,
   PAGE_RECORDS_MIN,
-  type Place,
-  placeIn,
 } from "./record_page.ts";
 
 /** The pages by their starts. The first one starts at {@linkcode KEY_FIRST}. */
@@ -25,7 +25,7 @@ export class RecordReader implements TreeReader<StoredRecord> {
   readonly #arena: ArenaReader;
   /** The last lookup, until the next change. A write follows the read of its key, and `lower` itself. */
   protected lastKey: Key | null = null;
-  #lastPlace: Place | null = null;
+  #lastLocation: Location | null = null;
 
   /** Creates a reader of the `size` records in `pages`. */
   constructor(pages: Pages, arena: ArenaReader, size: number) {
@@ -69,14 +69,14 @@ export class RecordReader implements TreeReader<StoredRecord> {
 
   /** Returns the last record before `key`, or the last of all if `key` is null, or undefined. */
   lower(key: Key | null): Pair<StoredRecord> | undefined {
-    const place = key === null ? null : this.locate(key);
-    const isInPage = place !== null && place.at > 0;
-    const page = isInPage ? place.page : this.#pages.lower(place?.page.start ?? null)?.[1];
+    const location = key === null ? null : this.locate(key);
+    const isInPage = location !== null && location.at > 0;
+    const page = isInPage ? location.page : this.#pages.lower(location?.page.start ?? null)?.[1];
     if (page === undefined || page.addresses.length === 0) return undefined;
-    const at = (isInPage ? place.at : page.addresses.length) - 1;
+    const at = (isInPage ? location.at : page.addresses.length) - 1;
     const record = this.read(page.addresses[at]!);
     this.lastKey = record.key;
-    this.#lastPlace = { page, at, isFound: true };
+    this.#lastLocation = { page, at, isFound: true };
     return [record.key, record];
   }
 
@@ -93,13 +93,13 @@ export class RecordReader implements TreeReader<StoredRecord> {
     return count;
   }
 
-  /** Returns the place of a key. */
-  protected locate(key: Key): Place {
+  /** Returns the location of a key. */
+  protected locate(key: Key): Location {
     if (key !== this.lastKey) {
       this.lastKey = key;
-      this.#lastPlace = placeIn(this.#pages.floor(key)!, key, this.#arena);
+      this.#lastLocation = locationIn(this.#pages.floor(key)!, key, this.#arena);
     }
-    return this.#lastPlace!;
+    return this.#lastLocation!;
   }
 
   /** Decodes a record, whose key the caller may have. */

@@ -78,7 +78,7 @@ export class HpackDecoder {
  */
 export class HpackEncoder {
   /** The value of each name in the table, and the number of fields that were added before it. */
-  readonly #table = new Map<string, { readonly value: string; readonly place: number }>();
+  readonly #table = new Map<string, { readonly value: string; readonly position: number }>();
   #roomBytes = TABLE_BYTES_MAX;
   #mustClear = false;
 
@@ -110,12 +110,12 @@ export class HpackEncoder {
       const fits = sizeBytes <= Math.min(this.#roomBytes, INDEXED_BYTES_MAX);
       if (fits) {
         this.#roomBytes -= sizeBytes;
-        this.#table.set(name, { value, place: this.#table.size });
+        this.#table.set(name, { value, position: this.#table.size });
       }
       writer.u8(fits ? 0x40 : 0);
       writeString(writer, name);
     } else {
-      const index = STATIC.length + this.#table.size - known.place;
+      const index = STATIC.length + this.#table.size - known.position;
       if (known.value === value) return writeInteger(writer, index, { first: 0x80, mask: 0x7f });
       writeInteger(writer, index, { first: 0, mask: 0x0f });
     }

@@ -11,7 +11,7 @@ export interface StreamOwner extends ConnectionOptions {
   readonly output: Http2Output;
   /** The streams that have bytes for which the client or the socket has no room. */
   readonly blocked: Set<Http2Stream>;
-  /** The places for large responses, each held until it is sent. */
+  /** The permits for large responses, each held until it is sent. */
   readonly largeResponses: Semaphore;
   /** The bytes of bodies that were let in through a narrow window, each held until its response. */
   readonly admittedBodies: Semaphore;

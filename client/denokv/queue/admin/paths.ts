@@ -27,13 +27,13 @@ export function timeMsIn(key: string): number | null {
 }
 
 /** Returns the key under which a failed message waits again. It keeps the parts that make it unique. */
-export function readyKeyOf(database: string, { id, dateMs }: ReadyPlace): string | null {
+export function readyKeyOf(database: string, { id, dateMs }: ReadyKeyParts): string | null {
   const parts = partsOfId(id);
   if (parts === null) return null;
   return storedKeyOf({ database, parts: [QUEUE, "ready", timePart(dateMs), ...parts.slice(1)] });
 }
 
-interface ReadyPlace {
+interface ReadyKeyParts {
   readonly id: string;
   readonly dateMs: number;
 }

@@ -17,7 +17,7 @@ export type NodeHealth =
   };
 
 /** The report of `raftkv health`. */
-export interface Verdict {
+export interface HealthReport {
   /** The endpoints, in their order. */
   readonly nodes: readonly NodeHealth[];
   /** Each finding once: those of the splits, the other critical ones, then the warnings. */
@@ -25,8 +25,8 @@ export interface Verdict {
   readonly splits: readonly Split[];
 }
 
-/** Returns the verdict on a survey. */
-export function judge({ given, found }: Survey): Verdict {
+/** Returns the report on a survey. */
+export function judge({ given, found }: Survey): HealthReport {
   const views = [...viewsIn(given), ...found];
   const splits = splitsIn(views);
   const nodes = given.map((result): NodeHealth => {
