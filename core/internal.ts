@@ -25,7 +25,7 @@ export {
 } from "./versions.ts";
 export { writeCostOf } from "./kv/commands/command_traits.ts";
 export { memberNamed } from "./raft/member_name.ts";
-export { succession } from "./replica/healing.ts";
+export { replacementChange } from "./replica/healing.ts";
 export { lacksMemory } from "./replica/learner_quota.ts";
 export { freeBytes } from "./codec/free_bytes.ts";
 export { lastingBytes, transientBytes } from "./codec/transient_bytes.ts";

@@ -13,7 +13,7 @@ import {
   readHeader,
   scheduledAmong,
   type ScheduledBackup,
-  withBeginning,
+  withStoreStart,
   writeBackup,
 } from "./backups/files.ts";
 import { storesOf } from "./backups/stores.ts";
@@ -44,7 +44,7 @@ export async function listScheduled(directory: string): Promise<ScheduledBackup[
   const all = await Array.fromAsync(scheduledAmong(names, directory), async (backup) => {
     // A file that cannot be read is listed by its name.
     const header = await readHeader(systemDisk, backup.path).catch(() => null);
-    return withBeginning(backup, header?.point);
+    return withStoreStart(backup, header?.point);
   });
   return storesOf(all).flatMap(({ backups }) => backups);
 }

@@ -1,8 +1,8 @@
 // The scheduler of all long work: scans, large bodies, lists, watches, snapshots and the backlog of
 // committed entries. The work runs in slices that share one budget. When the budget is spent, the
-// scheduler rests until the runtime has polled the sockets.
+// scheduler sleeps until the runtime has polled the sockets.
 //
-// Only a timer gives that rest. Deno polls once in about 60 turns of `setImmediate`, while its timers
+// Only a timer ensures a poll. Deno polls once in about 60 turns of `setImmediate`, while its timers
 // go on: a leader that yields that way misses the responses to its heartbeats.
 
 /**
@@ -19,18 +19,18 @@ export interface EventLoop {
   readonly afterMicrotasks: (callback: () => void) => void;
   /** Calls back in the next turn, which may not poll the sockets. */
   readonly afterTurn: (callback: () => void) => void;
-  /** Calls back once the sockets have been polled, and at the earliest after `restMs`. */
-  readonly afterPoll: (callback: () => void, restMs: number) => void;
+  /** Calls back once the sockets have been polled, and at the earliest after `sleepMs`. */
+  readonly afterPoll: (callback: () => void, sleepMs: number) => void;
 }
 
 /** The work between two polls. It is small because a write needs several polls on several nodes. */
 export const BUDGET_MS = 3;
 
 /**
- * The scheduler rests for as long as a slice has overdrawn the budget, up to this time. A write then ends
+ * The scheduler sleeps for as long as a slice has overdrawn the budget, up to this time. A write then ends
  * between two long slices, instead of meeting one at each of its polls.
  */
-const REST_MS_MAX = 25;
+const SLEEP_MS_MAX = 25;
 
 /** Runs slices one at a time, those of one priority in the order of their arrival. */
 export class Scheduler {
@@ -56,7 +56,7 @@ export class Scheduler {
     return this.#loop.nowMs() >= this.#endMs;
   }
 
-  /** Lets the running slice overdraw the budget by this time without a longer rest. */
+  /** Lets the running slice overdraw the budget by this time without a longer sleep. */
   extend(extraMs: number): void {
     this.#extraMs = extraMs;
   }
@@ -110,7 +110,7 @@ export class Scheduler {
     this.#endMs = -Infinity;
     if (this.#leftMs <= 0) {
       const overdrawnMs = Math.max(0, -this.#leftMs - this.#extraMs);
-      this.#loop.afterPoll(this.#beginTurn, Math.min(overdrawnMs, REST_MS_MAX));
+      this.#loop.afterPoll(this.#beginTurn, Math.min(overdrawnMs, SLEEP_MS_MAX));
       this.#leftMs = BUDGET_MS;
     } else if (--this.#turnSlices > 0) this.#beginSlice();
     else this.#loop.afterTurn(this.#beginTurn);

@@ -376,9 +376,9 @@ export class PeerLink {
   /** Reports a failed attempt once in each outage, and each new refusal. */
   #maybeReportFailure(): void {
     if (this.#failure?.isCrossing === true) return;
-    const isNews = this.#reported.size === 0 ||
+    const isUnreported = this.#reported.size === 0 ||
       (this.#failure?.refused === true && !this.#reported.has(this.#failure.reason));
-    if (isNews && this.#reported.size < REPORTS_MAX) this.#report();
+    if (isUnreported && this.#reported.size < REPORTS_MAX) this.#report();
   }
 
   #report(): void {

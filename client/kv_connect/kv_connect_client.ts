@@ -25,7 +25,7 @@ import { KvError } from "../kv_error.ts";
 import type { ConnectOptions } from "../options.ts";
 import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "../request_options.ts";
 import { framesOf, latestOf } from "./watch_frames.ts";
-import { WatchLanes } from "./watch_lanes.ts";
+import { WatchPools } from "./watch_pools.ts";
 
 export { backoffMs, onAbort };
 
@@ -53,7 +53,7 @@ export class KvConnectClient implements AsyncDisposable {
   readonly #requester: Requester;
   readonly #timeoutMs: number;
   readonly #limiters: Readonly<Record<"reads" | "writes" | "watches", Limiter>>;
-  readonly #lanes: WatchLanes;
+  readonly #pools: WatchPools;
   readonly #release: () => Promise<void>;
   #released: Promise<void> | undefined;
 
@@ -92,7 +92,7 @@ export class KvConnectClient implements AsyncDisposable {
       new Requester({ ...context, send: (endpoint, attempt) => send(endpoint, attempt, fetch) });
     this.#requester = this.#requesterOn(fetch);
     this.#limiters = { reads: limiter(), writes: limiter(), watches: limiter() };
-    this.#lanes = new WatchLanes({ ...options, token }, fetch);
+    this.#pools = new WatchPools({ ...options, token }, fetch);
     this.#release = async () => {
       await Promise.all([discovery.settled(), connections.close()]);
       token.close();
@@ -147,16 +147,16 @@ export class KvConnectClient implements AsyncDisposable {
     const signals = [this.#closing.signal, options.signal, left.signal];
     const scope = new RequestScope(this.timers, Infinity, signals);
     if (scope.signal.aborted) return scope.dispose();
-    const lane = this.#lanes.enter();
+    const pool = this.#pools.enter();
     // A caller that reads no more never reaches the end of this function.
     onAbort(scope.signal, () => {
       scope.dispose();
-      lane.leave();
+      pool.leave();
     });
     try {
-      const requester = this.#requesterOn(lane.fetch);
+      const requester = this.#requesterOn(pool.fetch);
       const frames = this.#follow({ ...call, check: isStream }, { requester, scope });
-      yield* lane.isShared ? latestOf(frames) : frames;
+      yield* pool.isShared ? latestOf(frames) : frames;
     } catch (error) {
       if (!scope.signal.aborted) throw error;
     } finally {

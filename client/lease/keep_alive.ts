@@ -53,7 +53,7 @@ const RENEW_SHARE = 1 / 3;
 /** The delay after a failed renewal, in milliseconds. */
 const RETRY_MS = 250;
 /** A renewal with less time than this may fail for that reason alone. */
-const TELLING_MS_MIN = 1_000;
+const RENEWAL_MS_MIN = 1_000;
 
 /** Renews one lease. */
 export class KeepAlive {
@@ -150,7 +150,7 @@ export class KeepAlive {
       }
       // A renewal may consist of several requests.
       underWay.abort(error);
-      if (this.#failure === undefined || leftMs >= TELLING_MS_MIN) this.#failure = error;
+      if (this.#failure === undefined || leftMs >= RENEWAL_MS_MIN) this.#failure = error;
       this.#schedule(RETRY_MS);
     }
   }

@@ -44,7 +44,7 @@ const TTL_SECONDS_DEFAULT = 10;
 /** The least time for one renewal, with all its attempts. */
 const RENEWAL_MS_MIN = 5_000;
 /** After a round of this length, the next one is no repetition, and needs no pause. */
-const AT_REST_MS = 1_000;
+const STABLE_MS = 1_000;
 
 /**
  * A key that stays in the store until the registration or its client is closed, or the program dies.
@@ -173,7 +173,7 @@ export class Registration implements AsyncDisposable {
           this.#onFailure(error);
         }
         // A lasting failure, or a fight with another writer, costs a constant.
-        if (timers.nowMs() - startMs >= AT_REST_MS) attempts = 0;
+        if (timers.nowMs() - startMs >= STABLE_MS) attempts = 0;
         else await this.#scope.sleep(backoffMs(attempts, random())).catch(() => {});
       }
     } finally {

@@ -11,7 +11,7 @@ import type { ResponseSource } from "../wire/response_source.ts";
 import type { EndpointPicker } from "./endpoint_picker.ts";
 import type { KnownMember } from "./endpoint_table.ts";
 import { Questions } from "./questions.ts";
-import { Succession } from "./succession.ts";
+import { StoreMonitor } from "./store_monitor.ts";
 
 /** The time that the first write waits for the cluster ids of the endpoints, in milliseconds. */
 const INTRODUCTION_MS_MAX = 500;
@@ -41,7 +41,7 @@ export interface DiscoveryContext {
 export class Discovery {
   readonly #context: DiscoveryContext;
   readonly #questions: Questions;
-  readonly #succession: Succession;
+  readonly #storeMonitor: StoreMonitor;
   /** Called when each given endpoint has responded or failed. */
   readonly #waiting: (() => void)[] = [];
   #patientUntilMs: number | null = null;
@@ -66,7 +66,7 @@ export class Discovery {
       ...context,
       onHealth: (...news) => void (this.#held?.push(news) ?? this.note(...news)),
     });
-    this.#succession = new Succession({
+    this.#storeMonitor = new StoreMonitor({
       ...context,
       questions: this.#questions,
       onChanged: () => this.#onStoreChanged(),
@@ -76,7 +76,7 @@ export class Discovery {
 
   /** Aborted when the leases of the client have ended with its store. */
   get storeLost(): AbortSignal {
-    return this.#succession.storeLost;
+    return this.#storeMonitor.storeLost;
   }
 
   /** Pings all other given endpoints at once, when the client sends its first request to one. */
@@ -99,11 +99,11 @@ export class Discovery {
     if (from === null || failure?.kind === "unrecognized") {
       endpoints.onNoResponse(endpoint, timers.nowMs());
       this.checkOthers();
-      this.#succession.review();
+      this.#storeMonitor.review();
     } else if (this.onResponse(endpoint, from) && isUnavailable(result)) {
       // Another node may be able to serve the request.
       endpoints.onUnavailable(endpoint, from);
-      if (from.leaderId === null) this.#succession.review();
+      if (from.leaderId === null) this.#storeMonitor.review();
     }
   }
 
@@ -121,7 +121,7 @@ export class Discovery {
     } else {
       endpoints.backOff(endpoint, timers.nowMs());
       this.#endStreams(endpoint);
-      this.#succession.review();
+      this.#storeMonitor.review();
     }
     this.checkOthers();
     return isOurs;
@@ -199,7 +199,7 @@ export class Discovery {
   /** Asks all endpoints again and waits a short time, because a wrong one may have been corrected. */
   async recheck(scope: RequestScope): Promise<void> {
     const asked = Promise.all(this.#context.endpoints.urls.map((endpoint) => this.check(endpoint)))
-      .then(() => this.#succession.underWay);
+      .then(() => this.#storeMonitor.underWay);
     await scope.waitFor(asked, Math.min(INTRODUCTION_MS_MAX, scope.remainingMs / 3));
   }
 

@@ -1,5 +1,5 @@
 // The choice of a store. A client keeps to the first store that responds, since sessions, leases and
-// revisions mean nothing in another. It changes only to one that has replaced it: succession.ts collects
+// revisions mean nothing in another. It changes only to one that has replaced it: store_monitor.ts collects
 // the evidence. If the endpoints leave in doubt which store the program means, requests fail.
 
 import {

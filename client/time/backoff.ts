@@ -5,14 +5,14 @@ const BACKOFF_BASE_MS = 25;
 /** The greatest bound of a retry delay. */
 const BACKOFF_MAX_MS = 1_000;
 
-/** The first bound of the rest of an endpoint that has failed, which doubles with each failure. */
-const REST_MS_FIRST = 500;
-/** The greatest bound of such a rest. */
-const REST_MS_MAX = 30_000;
+/** The first bound of the delay before a node is dialed again, which doubles with each failure. */
+const REDIAL_MS_FIRST = 500;
+/** The greatest bound of that delay. */
+const REDIAL_MS_MAX = 30_000;
 
 /** Returns the time before a node is dialed again: between half of a bound that doubles, and all of it. */
-export function restMs(failures: number, random: number): number {
-  return (1 - random / 2) * Math.min(REST_MS_MAX, REST_MS_FIRST * 2 ** (failures - 1));
+export function redialDelayMs(failures: number, random: number): number {
+  return (1 - random / 2) * Math.min(REDIAL_MS_MAX, REDIAL_MS_FIRST * 2 ** (failures - 1));
 }
 
 /** Returns a random delay up to a bound that doubles, so that retries of clients spread out. */

@@ -48,7 +48,7 @@ interface Field {
 type Values = Record<string, unknown>;
 
 /** The number of fields that a message and its parts may still have. */
-interface Allowance {
+interface FieldBudget {
   fields: number;
 }
 
@@ -81,7 +81,7 @@ class Codec implements MessageCodec<unknown> {
   }
 
   /** Decodes a message that may be a part of another. */
-  read(bytes: Uint8Array, left: Allowance): Values {
+  read(bytes: Uint8Array, left: FieldBudget): Values {
     const reader = new ByteReader(bytes);
     const values: Values = {};
     while (reader.remainingBytes > 0) {
@@ -184,7 +184,7 @@ function readContent(reader: ByteReader, wireType: number): number | Uint8Array 
 function valueOf(
   content: number | Uint8Array | null,
   type: Field["type"],
-  left: Allowance,
+  left: FieldBudget,
 ): unknown {
   if (typeof content === "number") {
     return type === "bool"

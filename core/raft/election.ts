@@ -7,7 +7,7 @@ import { isVoteLeased } from "./leader_lease.ts";
 import type { PreVoteRequest, PreVoteResponse, VoteRequest, VoteResponse } from "./message.ts";
 import { voteResult } from "./quorum.ts";
 import { becomeFollower, resetElectionTimer } from "./roles.ts";
-import { allowanceMsFor } from "./slow_disk.ts";
+import { graceMsFor } from "./slow_disk.ts";
 import { type CampaignState, intactIndexOf, type NodeState, peersOf, randomMs } from "./state.ts";
 
 /** A voter finishes its present batch, and then writes its vote. */
@@ -198,9 +198,9 @@ export function onVotePersisted<Token>(state: NodeState<Token>): void {
 
 /** Postpones this node's next campaign by the time that its peers need to write their votes. */
 function allowForVotes(state: NodeState<unknown>): void {
-  const allowanceMs = allowanceMsFor(state, VOTER_SYNCS);
-  state.votesDueMs = state.nowMs + allowanceMs;
-  state.electionDeadlineMs += allowanceMs;
+  const graceMs = graceMsFor(state, VOTER_SYNCS);
+  state.votesDueMs = state.nowMs + graceMs;
+  state.electionDeadlineMs += graceMs;
 }
 
 /** Counts a pre-vote. The node has already adopted the term of a refusal, if that is later. */

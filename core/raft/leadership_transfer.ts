@@ -5,7 +5,7 @@
 import { isVoter } from "./configuration.ts";
 import type { NodeId } from "./ids.ts";
 import type { Progress } from "./progress.ts";
-import { allowanceMsFor } from "./slow_disk.ts";
+import { graceMsFor } from "./slow_disk.ts";
 import { isRecentlyActive, type LeaderState, type NodeState } from "./state.ts";
 
 /** The target finishes its present batch, then writes the rest of the log, and then its vote. */
@@ -36,7 +36,7 @@ export function beginTransfer<Token>(state: NodeState<Token>, target: NodeId | n
   role.transfer = {
     target: chosen.id,
     deadlineMs: state.nowMs + state.timing.electionTimeoutMsMin +
-      allowanceMsFor(state, TARGET_SYNCS),
+      graceMsFor(state, TARGET_SYNCS),
     asked: false,
   };
   return true;

@@ -58,6 +58,6 @@ export function isStalled({ role, durability, nowMs, timing }: NodeState<unknown
  * Returns the time that the node allows a peer for a number of syncs. It goes by its own last batch. The
  * limit keeps one stall from delaying the next election.
  */
-export function allowanceMsFor({ durability, timing }: NodeState<unknown>, syncs: number): number {
+export function graceMsFor({ durability, timing }: NodeState<unknown>, syncs: number): number {
   return syncs * Math.min(durability.lastWriteMs, timing.electionTimeoutMsMax);
 }

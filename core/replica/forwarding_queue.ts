@@ -203,7 +203,7 @@ export class ForwardingQueue<Body> {
     const { reason } = end;
     if (reason === "unknown" || reason === "lost") {
       request.doubt = reason;
-      if (this.#isBeyondProof(request)) this.#giveUp(request);
+      if (this.#isOutcomeLost(request)) this.#giveUp(request);
       return null;
     }
     // Another process may answer the second copy of a request. Only the leader of the term gives these.
@@ -246,7 +246,7 @@ export class ForwardingQueue<Body> {
       request.doubt ??= "unknown";
       this.#isCut = true;
     }
-    this.#giveUpBeyondProof();
+    this.#giveUpLostOutcomes();
   }
 
   /**
@@ -264,7 +264,7 @@ export class ForwardingQueue<Body> {
     this.#failWaiting(reason, ({ deadlineMs }) => deadlineMs <= nowMs);
     const expired = this.takeForwarded(({ origin }) => origin.deadlineMs <= nowMs);
     for (const { origin } of expired) this.fail(origin, "timeout");
-    this.#giveUpBeyondProof();
+    this.#giveUpLostOutcomes();
   }
 
   /** Fails the waiting requests, since the node stops. */
@@ -272,7 +272,7 @@ export class ForwardingQueue<Body> {
     this.#isStopping = true;
     this.#failWaiting("not_leader", ({ kind }) => kind === "peer");
     this.#failWaiting("stopping", () => true);
-    this.#giveUpBeyondProof();
+    this.#giveUpLostOutcomes();
   }
 
   /** Sends a failure to the request's origin. */
@@ -338,13 +338,13 @@ export class ForwardingQueue<Body> {
   }
 
   /** Whether neither the leader nor the log will tell the outcome of a request. */
-  #isBeyondProof(request: ForwardedRequest<Body>): boolean {
+  #isOutcomeLost(request: ForwardedRequest<Body>): boolean {
     return request.doubt !== null && (this.#isStopping || this.#forwarded.mayBeHidden(request));
   }
 
-  #giveUpBeyondProof(): void {
-    const beyond = this.#forwarded.filter((request) => this.#isBeyondProof(request));
-    for (const request of beyond) this.#giveUp(request);
+  #giveUpLostOutcomes(): void {
+    const lost = this.#forwarded.filter((request) => this.#isOutcomeLost(request));
+    for (const request of lost) this.#giveUp(request);
   }
 
   #giveUp(request: ForwardedRequest<Body>): void {

@@ -24,11 +24,11 @@ export function healingChange(
     ...members.filter(({ url }) => url === successor.url),
     ...members.filter(({ id, url }) => url !== successor.url && hasName(id, name)),
   ].map(({ id }) => id);
-  return { ...succession(configuration, { former, successor }), promote: [], move };
+  return { ...replacementChange(configuration, { former, successor }), promote: [], move };
 }
 
 /** Returns the part of a change by which a successor gets the role of some former members. */
-export function succession(
+export function replacementChange(
   { voters, learners, candidates }: Configuration,
   { former, successor }: { readonly former: readonly NodeId[]; readonly successor: Member },
 ): Pick<MembershipChange, "add" | "remove"> {

@@ -10,7 +10,11 @@ import {
 import type { ChainExpiry } from "../config/certificate_check.ts";
 import type { SecurityConfig, TlsMode } from "../config/security.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import { CertificateTrial, type Handshake, type TrialOptions } from "./certificate_trial.ts";
+import {
+  CertificateValidator,
+  type Handshake,
+  type ValidatorOptions,
+} from "./certificate_validator.ts";
 import { hashOf, memberTokenOf } from "./tokens.ts";
 import { repeat } from "../host/clock.ts";
 import type { Clock, Timer } from "../host/host.ts";
@@ -55,11 +59,11 @@ export class Credentials implements Disposable {
   /** The last problem of each part, which is reported once. */
   readonly #problems = new Map<keyof Content, string>();
   readonly #watchers: ((certificates: Certificates) => void)[] = [];
-  readonly #trialOptions: TrialOptions;
+  readonly #validatorOptions: ValidatorOptions;
   /** The certificates in use; null without TLS. */
-  #inUse: CertificateTrial | null;
+  #inUse: CertificateValidator | null;
   /** The last certificates that the node has read and not taken. */
-  #renewal: CertificateTrial | null = null;
+  #renewal: CertificateValidator | null = null;
   /** The faults of the credentials in use, each of which is reported once. */
   #faults: readonly string[] = [];
   #vouched: ReadonlyMap<string, string> | null = null;
@@ -79,8 +83,8 @@ export class Credentials implements Disposable {
     this.#content = { secret: read.secret(), "root token": read["root token"]() };
     this.#onEvent = onEvent;
     const use = tls?.use ?? { isServer: true, isClient: false, url: null };
-    this.#trialOptions = { use, clock, handshake, onChange: () => this.reload() };
-    this.#inUse = certificates && new CertificateTrial(certificates, this.#trialOptions);
+    this.#validatorOptions = { use, clock, handshake, onChange: () => this.reload() };
+    this.#inUse = certificates && new CertificateValidator(certificates, this.#validatorOptions);
     this.#reportFaults();
     if (secretFile ?? rootTokenFile ?? tls) {
       this.#timer = repeat(clock, RELOAD_MS, () => this.reload());
@@ -171,7 +175,7 @@ export class Credentials implements Disposable {
     if (certificates === null || isSame(certificates, this.certificates)) return;
     if (this.#renewal === null || !isSame(certificates, this.#renewal.certificates)) {
       this.#renewal?.[Symbol.dispose]();
-      this.#renewal = new CertificateTrial(certificates, this.#trialOptions);
+      this.#renewal = new CertificateValidator(certificates, this.#validatorOptions);
     }
     const renewal = this.#renewal;
     const result = renewal.check();

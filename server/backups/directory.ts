@@ -29,7 +29,7 @@ import {
   scheduledAmong,
   type ScheduledBackup,
   scheduledPath,
-  withBeginning,
+  withStoreStart,
   writeBackup,
 } from "./files.ts";
 
@@ -127,7 +127,7 @@ export class BackupDirectory {
       const listed = scheduledAmong(names, directory);
       for (const { path } of listed) await this.#examine(path);
       this.#listed = listed.map((backup) =>
-        withBeginning(backup, this.#examined.get(backup.path)?.point)
+        withStoreStart(backup, this.#examined.get(backup.path)?.point)
       )
         .map((backup) => this.#withRelation(backup));
       this.#marked = new Set(markedAmong(names).values().map((name) => join(directory, name)));

@@ -147,8 +147,8 @@ export function scheduledAmong(names: readonly string[], directory: string): Sch
   return backups.sort(byRevision);
 }
 
-/** Adds the beginning of its store to a backup, if the point in its header records one. */
-export function withBeginning(
+/** Adds the start time of its store to a backup, if the point in its header records one. */
+export function withStoreStart(
   backup: ScheduledBackup,
   point?: BackupHeader["point"],
 ): ScheduledBackup {

@@ -2,7 +2,7 @@
 
 import { ETCD_DIGEST_BYTES, withEtcdTrailer } from "@raftkv/storage/internal";
 import { beginBackup } from "../operations/backup.ts";
-import { PacedPieces } from "../flow/mod.ts";
+import { StreamedResponse } from "../flow/mod.ts";
 import type { AdminService } from "../service/services.ts";
 import type { Encodable, ResponseHeader } from "./protocol/messages.ts";
 import type { Call, EtcdService } from "./protocol/service.ts";
@@ -44,7 +44,7 @@ async function openBackup(
   const limit = { timeoutMs: timeoutOf(call) };
   const { header, pieces, check } = await beginBackup({ service, admin }, call.caller, limit);
   const responses = responsesOf(pieces, store.header(header.revision));
-  return new PacedPieces(responses, { service, check }).open({ pin: service.pinView(), call });
+  return new StreamedResponse(responses, { service, check }).open({ pin: service.pinView(), call });
 }
 
 function* responsesOf(

@@ -44,7 +44,7 @@ export class Admission {
   /** Returns null if work of a connection may begin at once, and else a promise of its admission. */
   admit(sender: Sender, cost: number): Promise<void> | null {
     const { clock, scheduler } = this.#host;
-    // The largest reads may hold thousands of tiny frames, and only the scheduler rests after those.
+    // The largest reads may hold thousands of tiny frames, and only the scheduler sleeps after those.
     if (this.#waiting.isEmpty && this.#pollCost < POLL_COST && cost <= SLICE_COST) {
       this.#pollCost += Math.max(cost, ADMISSION_COST_MIN);
       // The count begins anew long before a light load reaches the limit.

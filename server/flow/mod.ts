@@ -14,7 +14,7 @@
 //   3. a write                 WriteQueue         earlier writes of its class to be applied
 //      a read                  Pacer              its slice of the thread
 //   4. a response to a read    ResponseWindows    a window, if very many responses are being sent
-//   5. the next piece          PacedPieces        its own client to take the last piece
+//   5. the next piece          StreamedResponse   its own client to take the last piece
 //
 // The messages of peers, forwarded writes among them, wait nowhere here. Probes and renewals overtake the
 // other requests of their connection. Rows 2 and 3 use fair queueing, by token and then by connection.
@@ -49,9 +49,9 @@ export { ByteBudget, HOLD_WAIT_MS_MAX, type Reservation } from "./byte_budget.ts
 export { isTooLate, type Wait } from "./deadline.ts";
 export { ownerOf } from "./fair_queue.ts";
 export { SMALL_REQUEST_BYTES, UNRESERVED_BYTES } from "./limits.ts";
-export { PacedPieces, type Pieces, piecesOfText } from "./paced_pieces.ts";
 export { Pacer } from "./pacer.ts";
 export { type Pin, viewPin } from "./pins.ts";
 export { type ResponseWindow, WINDOW_BYTES, type WindowRequest } from "./response_windows.ts";
 export { Semaphore } from "./semaphore.ts";
+export { type Pieces, piecesOfText, StreamedResponse } from "./streamed_response.ts";
 export { type Pipeline, type QueuedWrite, WriteQueue } from "./write_queue.ts";

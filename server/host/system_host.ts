@@ -18,7 +18,7 @@ export const systemHost: Host = {
     nowMs: systemClock.nowMs,
     afterMicrotasks: (callback) => queueMicrotask(() => nextTick(callback)),
     afterTurn: (callback) => void setImmediate(callback),
-    afterPoll: (callback, restMs) => void setTimeout(callback, restMs),
+    afterPoll: (callback, sleepMs) => void setTimeout(callback, sleepMs),
   }),
   randomBytes: systemRandomBytes,
   disk: systemDisk,

@@ -1,7 +1,12 @@
 // Sends a large response within its window: in pieces, or whole.
 
 import { ApiError } from "@raftkv/core/api";
-import { PacedPieces, type Pieces, type ResponseWindow, type WindowRequest } from "../flow/mod.ts";
+import {
+  type Pieces,
+  type ResponseWindow,
+  StreamedResponse,
+  type WindowRequest,
+} from "../flow/mod.ts";
 import { messageOf } from "./adapter.ts";
 import type { ClusterContext } from "./context.ts";
 
@@ -20,9 +25,9 @@ export async function bodyInPieces(
   pieces: Pieces,
   { check, ...request }: BodyOptions,
 ): Promise<ReadableStream<Uint8Array>> {
-  const paced = new PacedPieces(pieces, { service: c.get("raftkv").service, check });
+  const streamed = new StreamedResponse(pieces, { service: c.get("raftkv").service, check });
   const connection = messageOf(c.req.raw)?.connection;
-  return ReadableStream.from(await paced.open({ ...request, connection }));
+  return ReadableStream.from(await streamed.open({ ...request, connection }));
 }
 
 /** Throws the failure of a wait for a window as the HTTP API and Deno KV name it. */

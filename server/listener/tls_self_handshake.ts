@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { duplexPair } from "node:stream";
 import { TLSSocket } from "node:tls";
 import { handshakeAsClient, peerChainOf } from "@raftkv/transport/internal";
-import type { Handshake } from "../auth/certificate_trial.ts";
+import type { Handshake } from "../auth/certificate_validator.ts";
 import { serverOptionsOf } from "./tls_options.ts";
 
 /** Runs both sides of a handshake with the options of real connections. */

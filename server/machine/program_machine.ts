@@ -217,7 +217,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     }
   }
 
-  /** Converts the state as a trial. Returns the reason why a snapshot cannot keep it; else null. */
+  /** Converts the state as a dry run. Returns the reason why a snapshot cannot keep it; else null. */
   whyUnsavable(): string | null {
     try {
       // The program's own function need not expect the initial state.

@@ -28,15 +28,15 @@ import {
 import { explainOtherCluster, JoinRefusedError, RECOVER, throwIfStopped } from "./stop_errors.ts";
 import { sleep } from "../host/clock.ts";
 
-/** A node that asks for a place. */
-interface Applicant extends MembersClientOptions {
+/** A node that asks to become a member. */
+interface JoiningNode extends MembersClientOptions {
   /** The random id of its process, which its port shows. */
   readonly run: string;
   readonly onEvent: (event: NodeEvent) => void;
 }
 
 /** A request to join. */
-export interface JoinRequest extends Applicant {
+export interface JoinRequest extends JoiningNode {
   /** URLs of members to ask; one that answers is enough. */
   readonly urls: readonly string[];
   /** The URL under which others will reach the node. */
@@ -97,7 +97,7 @@ export async function joinCluster(request: JoinRequest): Promise<Joined> {
 }
 
 /** An empty node, and the members in its settings. */
-export interface HealRequest extends Applicant {
+export interface HealRequest extends JoiningNode {
   readonly node: EmptyNode;
   readonly config: NodeConfig;
   /** Returns the other members in its list, or else the old peers that have dialled it. */
@@ -201,7 +201,7 @@ function whyWaiting(result: MembersResult): string {
  */
 async function askToHeal(
   memberUrl: string,
-  request: Applicant & { readonly url: string; readonly name?: string },
+  request: JoiningNode & { readonly url: string; readonly name?: string },
 ): Promise<Joined | string> {
   const { url, name, run } = request;
   const heal = name === undefined ? { url } : { url, name };

@@ -9,7 +9,7 @@ import type { NodeEvent } from "./node_events.ts";
 type Onset = TypeOf<"Onset">;
 
 /** The beginning of a trouble, by both clocks. */
-interface Beginning {
+interface StartTime {
   readonly timeMs: number;
   readonly monotonicMs: number;
   /** Whether the node saw the trouble begin. */
@@ -19,12 +19,12 @@ interface Beginning {
 /** Remembers when links broke, the leader was lost, and memory or disk became scarce. */
 export class Onsets {
   readonly #clock: Clock;
-  readonly #start: Beginning;
+  readonly #start: StartTime;
   /** Null while a link is up. A peer that was never connected has no entry. */
-  readonly #links = new Map<NodeId, Beginning | null>();
-  #leaderless: Beginning | null;
-  #memory: Beginning | null = null;
-  #shortOfRoom: Beginning | null = null;
+  readonly #links = new Map<NodeId, StartTime | null>();
+  #leaderless: StartTime | null;
+  #memory: StartTime | null = null;
+  #shortOfRoom: StartTime | null = null;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -69,11 +69,11 @@ export class Onsets {
     };
   }
 
-  #now({ isExact }: Pick<Beginning, "isExact">): Beginning {
+  #now({ isExact }: Pick<StartTime, "isExact">): StartTime {
     return { timeMs: Math.round(this.#clock.dateMs()), monotonicMs: this.#clock.nowMs(), isExact };
   }
 
-  #onsetOf({ timeMs, monotonicMs, isExact }: Beginning): Onset {
+  #onsetOf({ timeMs, monotonicMs, isExact }: StartTime): Onset {
     return { timeMs, ageMs: Math.round(this.#clock.nowMs() - monotonicMs), isExact };
   }
 }

@@ -7,9 +7,9 @@ import type { Host, Timer } from "../host/host.ts";
 type HashTask = Extract<StorageTask, { kind: "hash_contents" }>;
 
 // All members hash at the same time, so a write meets a slice at each of its hops. The slices are therefore
-// shorter than the scheduler allows, and a rest follows each.
+// shorter than the scheduler allows, and a sleep follows each.
 const SLICE_MS = 1;
-const REST_MS = 2;
+const SLEEP_MS = 2;
 
 /** Works on one hash at a time. Of the tasks that arrive meanwhile, it keeps the last. */
 export class ContentHasher {
@@ -19,7 +19,7 @@ export class ContentHasher {
   #current: HashTask | null = null;
   #next: HashTask | null = null;
   #workMs = 0;
-  #rest: Timer | undefined;
+  #sleep: Timer | undefined;
 
   constructor(
     host: Pick<Host, "clock" | "scheduler">,
@@ -39,7 +39,7 @@ export class ContentHasher {
   /** Abandons the tasks. */
   stop(): void {
     this.#current = this.#next = null;
-    this.#rest?.cancel();
+    this.#sleep?.cancel();
   }
 
   #beginNext(): void {
@@ -57,7 +57,7 @@ export class ContentHasher {
     const hash = this.#advance(task, startMs + SLICE_MS);
     this.#workMs += clock.nowMs() - startMs;
     if (hash === null) {
-      this.#rest = clock.setTimer(REST_MS, () => scheduler.defer(this.#runSlice));
+      this.#sleep = clock.setTimer(SLEEP_MS, () => scheduler.defer(this.#runSlice));
       return;
     }
     this.#onHashed({ round: task.round, hash, workMs: this.#workMs });

@@ -25,11 +25,11 @@ export interface ProgramServiceOptions extends NodeServiceOptions<Result> {
 /** The pause between two looks of a command that waits for a version. */
 const VERSION_POLL_MS = 10;
 
-/** After a trial of a snapshot, the node waits this many times as long for the next. */
-const TRIAL_REST_TIMES = 100;
+/** After a dry run of a snapshot, the node waits this many times as long for the next. */
+const DRY_RUN_PAUSE_TIMES = 100;
 
-/** A larger state is checked by its snapshots alone, since a trial holds up the node. */
-const TRIAL_BYTES_MAX = 1_048_576;
+/** A larger state is checked by its snapshots alone, since a dry run holds up the node. */
+const DRY_RUN_BYTES_MAX = 1_048_576;
 
 /** The reason of a failure may quote the program's data, and each report to a peer carries it. */
 const REASON_LENGTH_MAX = 500;
@@ -40,7 +40,7 @@ export class ProgramService extends MachineService<Result> {
   readonly #machine: AnyProgramMachine;
   /** The revision of the snapshot from which the node has started. */
   readonly #firstRevision: number;
-  #trial = { revision: -1, nextMs: -Infinity, hasFailed: false };
+  #dryRun = { revision: -1, nextMs: -Infinity, hasFailed: false };
   #isLossReported = false;
   /** Whether the node has applied all that was committed before its start. */
   #hasCaughtUp = false;
@@ -167,17 +167,17 @@ export class ProgramService extends MachineService<Result> {
 
   /** Reports a state that a snapshot cannot keep, long before one is due. */
   #maybeTrySnapshot(): void {
-    if (this.#machine.revision === this.#trial.revision) return;
+    if (this.#machine.revision === this.#dryRun.revision) return;
     const { clock } = this.host;
     const startMs = clock.nowMs();
-    if (startMs < this.#trial.nextMs || this.stateBytes > TRIAL_BYTES_MAX) return;
+    if (startMs < this.#dryRun.nextMs || this.stateBytes > DRY_RUN_BYTES_MAX) return;
     const reason = this.#machine.whyUnsavable();
     const tookMs = clock.nowMs() - startMs;
-    const isNews = !this.#trial.hasFailed && this.#machine.loss === null;
-    if (reason !== null && isNews) this.#reportUnsaved(reason);
-    this.#trial = {
+    const isFirstFailure = !this.#dryRun.hasFailed && this.#machine.loss === null;
+    if (reason !== null && isFirstFailure) this.#reportUnsaved(reason);
+    this.#dryRun = {
       revision: this.#machine.revision,
-      nextMs: startMs + TRIAL_REST_TIMES * tookMs,
+      nextMs: startMs + DRY_RUN_PAUSE_TIMES * tookMs,
       hasFailed: reason !== null,
     };
   }

@@ -11,7 +11,7 @@ import {
   type NodeId,
   successorId,
 } from "@raftkv/core/raft";
-import { memberNamed, succession } from "@raftkv/core/internal";
+import { memberNamed, replacementChange } from "@raftkv/core/internal";
 import { healingChange } from "@raftkv/core/replica";
 import * as z from "zod";
 import { parseNodeId, parseNodeUrl } from "../config/cluster_list.ts";
@@ -274,7 +274,7 @@ function withLearnersReplaced(
   const { configuration, index } = service.membership();
   const parts = change.add.map((successor) =>
     successor.replaces !== null && configuration.learners.includes(successor.replaces)
-      ? succession(configuration, { former: [successor.replaces], successor })
+      ? replacementChange(configuration, { former: [successor.replaces], successor })
       : { add: [successor], remove: [] }
   );
   const learners = parts.flatMap(({ remove }) => remove);

@@ -195,7 +195,9 @@ export class ClusterModel {
   }
 
   #historyAfter(state: State, { node, step }: { node: number; step: Step }): number {
-    if (step.votes.length === 0 && !step.isElected && !step.isNews) return state.history;
+    if (step.votes.length === 0 && !step.isElected && !step.changesReplication) {
+      return state.history;
+    }
     const before = this.historyOf(state);
     const own = this.locals.at(step.to).view;
     const all = state.locals.map((id, at) => at === node ? own : this.locals.at(id).view);
@@ -203,7 +205,7 @@ export class ClusterModel {
     withEvent(step.event, () => {
       for (const vote of step.votes) history = withVote(history, vote);
       if (step.isElected) history = withLeader(history, own);
-      if (!step.isNews) return;
+      if (!step.changesReplication) return;
       history = withCommit(history, own, all);
       for (const other of all) if (other !== own) checkPair(own, other);
     });

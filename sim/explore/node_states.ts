@@ -55,7 +55,7 @@ export interface Step {
   /** Whether the node has just become the leader of its term. */
   readonly isElected: boolean;
   /** Whether its log, its disk, its commit index or a match index has changed. */
-  readonly isNews: boolean;
+  readonly changesReplication: boolean;
   /** The coverage marks that the event reaches. */
   readonly marks: readonly Mark[];
 }
@@ -113,9 +113,9 @@ export class NodeStates {
     const known = local.outcomes.get(key);
     if (known !== undefined) return known;
     const take = (each: Event) => withEvent(packEvent(each), () => this.#take(id, each));
-    const swift = take({ ...event, keepsUp: true });
-    const slow = event.kind === "crash" ? swift : take({ ...event, keepsUp: false });
-    const steps = (slow.to === swift.to ? [swift] : [swift, slow])
+    const fast = take({ ...event, keepsUp: true });
+    const slow = event.kind === "crash" ? fast : take({ ...event, keepsUp: false });
+    const steps = (slow.to === fast.to ? [fast] : [fast, slow])
       .filter(({ added, to }) => to !== id || added.length > 0)
       .filter(({ to }) => this.at(to).view.term <= this.#termMax());
     local.outcomes.set(key, steps.length === 0 ? NO_STEPS : steps);
@@ -151,7 +151,7 @@ export class NodeStates {
       added: this.#messages.addAll(after.id, { sent, termMax: this.#termMax() }),
       votes,
       isElected,
-      isNews: hasNews(before, after),
+      changesReplication: hasReplicationChanged(before, after),
       marks,
     };
   }
@@ -163,7 +163,7 @@ export class NodeStates {
     const isLoss = batch !== null && event.argument === 0;
     const marks: Mark[] = isLoss ? ["a crash loses what was not synced"] : [];
     const none = { added: [], votes: [], isElected: false };
-    return { ...none, event: packEvent(event), to, isNews: true, marks };
+    return { ...none, event: packEvent(event), to, changesReplication: true, marks };
   }
 
   /** Returns the input of an event. */
@@ -218,7 +218,7 @@ function isCut(before: View, after: View): boolean {
   return before.log.some((entry, at) => after.log[at] !== entry);
 }
 
-function hasNews(before: View, after: View): boolean {
+function hasReplicationChanged(before: View, after: View): boolean {
   if (before.commitIndex !== after.commitIndex || before.hardState !== after.hardState) return true;
   if (before.log.length !== after.log.length || before.durable !== after.durable) return true;
   if (before.log.some((entry, at) => entry !== after.log[at])) return true;

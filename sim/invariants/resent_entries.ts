@@ -145,9 +145,9 @@ function onAppend(
     "I47 late answers move nothing: what was acknowledged is not sent again",
     detail,
   );
-  const isNews = leaderCommit > Math.max(acknowledged, feed.announced);
+  const isNewCommit = leaderCommit > Math.max(acknowledged, feed.announced);
   const isInFlight = !feed.isSnapshot && leaderCommit <= (last?.end ?? 0);
-  if (entries.length === 0 && previous.index === leaderCommit && isNews && isInFlight) {
+  if (entries.length === 0 && previous.index === leaderCommit && isNewCommit && isInFlight) {
     feed.announced = leaderCommit;
     // A probe may look the same, so its rejection must count.
     feed.isProbed = false;

@@ -42,7 +42,7 @@ export class ClusterPrinter {
   #describe(event: ClusterEvent): string | null {
     switch (event.kind) {
       case "report":
-        if (!this.#isNews(event.node, event.report)) return null;
+        if (!this.#isNew(event.node, event.report)) return null;
         return event.report.event === "leader_elected"
           ? `leads in term ${event.report.term}`
           : describeReport(event.report, event.node);
@@ -60,15 +60,15 @@ export class ClusterPrinter {
   }
 
   /** Whether a report is worth a line: an election only from the winner, a loss only once. */
-  #isNews(node: string, report: NodeReport): boolean {
+  #isNew(node: string, report: NodeReport): boolean {
     switch (report.event) {
       case "leader_elected":
         return nameOf(report.leader) === node;
       case "leader_lost": {
         const loss = `${report.leader} ${report.term}`;
-        const isNews = loss !== this.#lastLoss;
+        const isNew = loss !== this.#lastLoss;
         this.#lastLoss = loss;
-        return isNews;
+        return isNew;
       }
       case "peer_up":
       case "peer_down":

@@ -90,10 +90,10 @@ export class Puller {
       // No later failure may claim that nothing was applied.
       await this.#invocation.output.track(Promise.resolve());
     }
-    const isNews = hasChanges || this.#isFirst;
+    const shouldReport = hasChanges || this.#isFirst;
     this.#isFirst = false;
     try {
-      if (isNews) await this.#report(plan, revision);
+      if (shouldReport) await this.#report(plan, revision);
     } finally {
       if (hasCommand) await this.#reload(plan, loaded);
     }

@@ -60,7 +60,7 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
   const check = await UndoCheck.begin(invocation, client);
   const writer = new SyncWriter(invocation, { client, plan });
   const synced = await writer.write(phases);
-  const { written, to, until, hasCoauthor, last } = synced;
+  const { written, to, until, hasOtherWriter, last } = synced;
   for (
     const late of [...extraWarnings(invocation, last), await undoWarning(client, { plan, synced })]
   ) {
@@ -72,7 +72,7 @@ export async function sync(invocation: SyncInvocation): Promise<ExitCode> {
     check,
     measured,
     rollbacks: [{ prefix: goal.source.prefix, to, until }],
-    isOffered: !hasCoauthor,
+    isOffered: !hasOtherWriter,
     json: { ...shown, ...leftAloneOf(last), warnings, written, revision: until },
     text: [
       ...last.skipped.slice(plan.skipped.length).map(describeSkipped),

@@ -9,13 +9,13 @@ import type { Synced } from "./write.ts";
 /** Returns the warning about such writes; null if there are none, or the undo cannot be planned. */
 export async function undoWarning(
   client: Client,
-  { plan, synced: { to, until, last, hasCoauthor } }: { plan: SyncPlan; synced: Synced },
+  { plan, synced: { to, until, last, hasOtherWriter } }: { plan: SyncPlan; synced: Synced },
 ): Promise<string | null> {
   // Any other write to a key that the sync does not leave alone was a conflict.
   const leavesAlone = [plan, last].some(({ skipped, extra, foreign }) =>
     skipped.length + extra.length + foreign.length > 0
   );
-  if (plan.isAtomic || hasCoauthor || !leavesAlone) return null;
+  if (plan.isAtomic || hasOtherWriter || !leavesAlone) return null;
   const undo = await client.planRollback({ prefix: plan.source.prefix, to, until })
     .catch(nullIfFailed);
   const own = new Set(plan.changes.map(({ key }) => key));

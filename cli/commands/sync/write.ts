@@ -35,7 +35,7 @@ export interface Synced {
   /** The revision of its last write. */
   readonly until: number;
   /** Whether somebody else wrote some of its changes meanwhile, so that an undo would take back theirs. */
-  readonly hasCoauthor: boolean;
+  readonly hasOtherWriter: boolean;
   /** The plan that names the keys that it left alone in the end. */
   readonly last: SyncPlan;
 }
@@ -97,8 +97,8 @@ export class SyncWriter {
     if (end instanceof CommandFailure) throw end;
     const last = await this.#planAgain([]);
     const written = this.#written;
-    const hasCoauthor = written < total;
-    return { written, to, until: hasCoauthor ? last.revision : end, hasCoauthor, last };
+    const hasOtherWriter = written < total;
+    return { written, to, until: hasOtherWriter ? last.revision : end, hasOtherWriter, last };
   }
 
   /** Returns the revision of the last write, or the conflict that has ended the rounds. */
@@ -135,7 +135,7 @@ export class SyncWriter {
 
   #synced(revision: number, last: SyncPlan): Synced {
     const written = this.#written;
-    return { written, to: revision - 1, until: revision, hasCoauthor: written === 0, last };
+    return { written, to: revision - 1, until: revision, hasOtherWriter: written === 0, last };
   }
 
   /** Returns the revision of the write; null if the prefix has changed, or is too large to compare. */

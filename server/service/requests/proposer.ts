@@ -157,8 +157,8 @@ export class Proposer {
           const respond = () => {
             resolve(reply);
             if (cost < 2 * PROPOSED_COST_MAX || requests.isStopping) onEnd();
-            // The other nodes apply it only now. Without a rest, a cheap write would meet two such entries.
-            else clock.setTimer(Math.min(clock.nowMs() - startMs, REST_MS_MAX), onEnd);
+            // The other nodes apply it only now. Without a sleep, a cheap write would meet two such entries.
+            else clock.setTimer(Math.min(clock.nowMs() - startMs, SLEEP_MS_MAX), onEnd);
           };
           if (cost < PROPOSED_COST_MAX || requests.isStopping) respond();
           // The response may be as much work as the entry that this cycle has applied.
@@ -190,5 +190,5 @@ function followedBy<Result>(callbacks: Callbacks<Result>, onEnd: () => void): Ca
   };
 }
 
-/** The longest rest after one of the costliest writes. */
-const REST_MS_MAX = 50;
+/** The longest sleep after one of the costliest writes. */
+const SLEEP_MS_MAX = 50;

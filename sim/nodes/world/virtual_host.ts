@@ -32,7 +32,7 @@ export function virtualHost(
       nowMs: () => clock.nowMs(),
       afterMicrotasks: (callback) => void process.after(0, callback),
       afterTurn: (callback) => void process.after(0, callback),
-      afterPoll: (callback, restMs) => void clock.setTimer(restMs, callback),
+      afterPoll: (callback, sleepMs) => void clock.setTimer(sleepMs, callback),
     }),
     randomBytes: (count) => dice.bytes(count),
     disk: drive.mount(process),

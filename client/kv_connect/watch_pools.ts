@@ -6,11 +6,11 @@ import { transportOf, type TransportOptions } from "../connection/transport.ts";
 import { http2Fetch } from "./http2_fetch.ts";
 
 /** The connections of some watches. */
-export interface Lane {
+export interface Pool {
   readonly fetch: Fetch;
   /** Whether its watches share connections, so that an unread one would block the others. */
   readonly isShared: boolean;
-  /** Gives up the place of one watch. */
+  /** Removes one watch from the pool. */
   leave(): void;
 }
 
@@ -18,12 +18,12 @@ const UNSHARED_WATCHES_MAX = 16;
 /** A node takes 4,096 streams on a connection. */
 const SHARED_WATCHES_MAX = 4_000;
 
-/** The lanes of one client. */
-export class WatchLanes {
+/** The pools of one client. */
+export class WatchPools {
   readonly #options: TransportOptions;
-  readonly #usual: Lane;
-  /** The number of watches in each lane. */
-  readonly #counts = new Map<Lane, number>();
+  readonly #usual: Pool;
+  /** The number of watches in each pool. */
+  readonly #counts = new Map<Pool, number>();
 
   /** @param fetch The usual `fetch`. */
   constructor(options: TransportOptions, fetch: Fetch) {
@@ -32,38 +32,38 @@ export class WatchLanes {
     this.#counts.set(this.#usual, 0);
   }
 
-  /** Returns the lane of a new watch. */
-  enter(): Lane {
-    const [lane = this.#open()] =
+  /** Returns the pool of a new watch. */
+  enter(): Pool {
+    const [pool = this.#open()] =
       [...this.#counts].find(([{ isShared }, count]) =>
         count < (isShared ? SHARED_WATCHES_MAX : UNSHARED_WATCHES_MAX)
       ) ?? [];
-    this.#count(lane, 1);
-    return lane;
+    this.#count(pool, 1);
+    return pool;
   }
 
-  #open(): Lane {
+  #open(): Pool {
     const { endpoints, token, tls, fetch: custom } = this.#options;
     // A custom `fetch` must receive all requests.
     const shared = custom === undefined ? http2Fetch(tls) : null;
     if (shared === null) return this.#usual;
     const { fetch } = transportOf({ endpoints, token, fetch: shared.fetch });
-    const lane: Lane = {
+    const pool: Pool = {
       // A proxy may speak only HTTP/1.1.
       fetch: (url, init) => fetch(url, init).catch(() => this.#usual.fetch(url, init)),
       isShared: true,
       leave: () => {
-        if (this.#count(lane, -1) > 0) return;
-        this.#counts.delete(lane);
+        if (this.#count(pool, -1) > 0) return;
+        this.#counts.delete(pool);
         shared.close();
       },
     };
-    return lane;
+    return pool;
   }
 
-  #count(lane: Lane, change: number): number {
-    const count = (this.#counts.get(lane) ?? 0) + change;
-    this.#counts.set(lane, count);
+  #count(pool: Pool, change: number): number {
+    const count = (this.#counts.get(pool) ?? 0) + change;
+    this.#counts.set(pool, count);
     return count;
   }
 }

@@ -8,8 +8,8 @@ import type { EndpointPicker } from "./endpoint_picker.ts";
 import type { Questions } from "./questions.ts";
 import type { QuorumReport } from "./store_choice.ts";
 
-/** The options of a {@linkcode Succession}. */
-export interface SuccessionContext {
+/** The options of a {@linkcode StoreMonitor}. */
+export interface StoreMonitorContext {
   readonly endpoints: EndpointPicker;
   readonly questions: Questions;
   /** Aborted when the client is closed. */
@@ -21,12 +21,12 @@ export interface SuccessionContext {
 }
 
 /** Asks all nodes for their stores and quorums, one review at a time. */
-export class Succession {
-  readonly #context: SuccessionContext;
+export class StoreMonitor {
+  readonly #context: StoreMonitorContext;
   #review: Promise<void> | null = null;
   #storeLost = new AbortController();
 
-  constructor(context: SuccessionContext) {
+  constructor(context: StoreMonitorContext) {
     this.#context = context;
   }
 

@@ -11,20 +11,20 @@ import { type ResponseWindow, WINDOW_BYTES, type WindowRequest } from "./respons
 export type Pieces<Piece = Uint8Array> = Iterator<Piece | number> | AsyncIterator<Piece | number>;
 
 /** The node that sends a response, and the client's right to it. */
-export interface PaceOptions {
+export interface StreamedResponseOptions {
   readonly service: { readonly host: Host; readonly budget: ByteBudget };
   /** Returns the failure of a client that has lost its permission. The response then breaks off. */
   readonly check: () => ApiError | null;
 }
 
 /** The pieces of a response that has a window. */
-export class PacedPieces<Piece extends object> implements AsyncIterableIterator<Piece> {
+export class StreamedResponse<Piece extends object> implements AsyncIterableIterator<Piece> {
   /** Null after the end, so that a connection that stays open keeps no view alive. */
   #pieces: Pieces<Piece> | null;
-  readonly #options: PaceOptions;
+  readonly #options: StreamedResponseOptions;
   #window: ResponseWindow | undefined;
 
-  constructor(pieces: Pieces<Piece>, options: PaceOptions) {
+  constructor(pieces: Pieces<Piece>, options: StreamedResponseOptions) {
     this.#pieces = pieces;
     this.#options = options;
   }

@@ -15,8 +15,8 @@ export type Handshake = (certificates: Certificates, options: {
   readonly signal: AbortSignal;
 }) => Promise<void>;
 
-/** Dependencies of a trial. */
-export interface TrialOptions {
+/** Dependencies of a validator. */
+export interface ValidatorOptions {
   readonly use: CertificateUse;
   readonly clock: Clock;
   /** Null to apply only the rules. */
@@ -26,29 +26,29 @@ export interface TrialOptions {
 }
 
 /** The result so far. It is `pending` until the first handshake has ended. */
-export type TrialResult =
+export type CertificateStatus =
   | { readonly kind: "pending" | "passed" }
   | { readonly kind: "failed"; readonly reason: string };
 
 const HANDSHAKE_MS_MAX = 10_000;
 
 /** Keeps what the checks of each second need not repeat: signatures, and a handshake that succeeded. */
-export class CertificateTrial implements Disposable {
+export class CertificateValidator implements Disposable {
   readonly certificates: Certificates;
   readonly chain: CertificateChain;
-  readonly #options: TrialOptions;
-  #ofHandshake: TrialResult = { kind: "pending" };
+  readonly #options: ValidatorOptions;
+  #ofHandshake: CertificateStatus = { kind: "pending" };
   #running: AbortController | null = null;
   #isDisposed = false;
 
-  constructor(certificates: Certificates, options: TrialOptions) {
+  constructor(certificates: Certificates, options: ValidatorOptions) {
     this.certificates = certificates;
     this.chain = new CertificateChain(certificates, options.clock.dateMs());
     this.#options = options;
   }
 
   /** Returns the result for now. It repeats a handshake that has failed, whose cause may pass. */
-  check(): TrialResult {
+  check(): CertificateStatus {
     const { use, clock, handshake } = this.#options;
     const reason = this.chain.faultFor(use, clock.dateMs());
     if (reason !== null) return { kind: "failed", reason };
@@ -68,7 +68,7 @@ export class CertificateTrial implements Disposable {
     const running = this.#running = new AbortController();
     const timer = clock.setTimer(HANDSHAKE_MS_MAX, () => running.abort(new Error("Timed out")));
     const result = await handshake(this.certificates, { isClient, trusted, signal: running.signal })
-      .then((): TrialResult => ({ kind: "passed" }), failureOf);
+      .then((): CertificateStatus => ({ kind: "passed" }), failureOf);
     timer.cancel();
     this.#running = null;
     if (this.#isDisposed || result.kind === this.#ofHandshake.kind) return;
@@ -77,7 +77,7 @@ export class CertificateTrial implements Disposable {
   }
 }
 
-function failureOf(error: unknown): TrialResult {
+function failureOf(error: unknown): CertificateStatus {
   const cause = error instanceof Error ? error.message : String(error);
   const reason = `A handshake of the node with itself fails (${cause}); for the certificate and ` +
     "its CAs, use keys on P-256 or P-384, or RSA of 2,048 to 4,096 bits without PSS";
