@@ -6,7 +6,7 @@ import { USER_ADDRESSES } from "./clients/virtual_user.ts";
 import type { Happening } from "./plan.ts";
 import type { Machine } from "./site/machine.ts";
 import type { VirtualCluster } from "./site/virtual_cluster.ts";
-import type { Dice } from "./world/dice.ts";
+import type { Prng } from "./world/prng.ts";
 import { CAPACITY_BYTES, type OperationKind } from "./world/drive.ts";
 import { DRIFT_MAX } from "./world/hardware_clock.ts";
 import type { Cut } from "./world/network.ts";
@@ -22,7 +22,7 @@ export interface Fault extends Happening {
 export interface Target {
   readonly machine: Machine;
   readonly durationMs: number;
-  readonly dice: Dice;
+  readonly prng: Prng;
 }
 
 /** The longest time that a fault waits for the disk write or the response that triggers it. */
@@ -51,12 +51,12 @@ export const FAULTS: readonly Fault[] = [
     name: "crash",
     what: "a node is killed, or its machine loses power",
     share: 0.7,
-    async cause(site, { machine, durationMs, dice }) {
-      if (dice.chance(0.5)) await nextWrite(site, { machine, dice });
+    async cause(site, { machine, durationMs, prng }) {
+      if (prng.chance(0.5)) await nextWrite(site, { machine, prng });
       // The machine may have been retired during the wait. Cutting its power would then silence
       // another machine that has taken over its address.
       if (!site.machines.has(machine)) return;
-      if (dice.chance(0.5)) machine.kill();
+      if (prng.chance(0.5)) machine.kill();
       else machine.cutPower();
       await site.startAfter(machine, durationMs);
     },
@@ -85,10 +85,10 @@ export const FAULTS: readonly Fault[] = [
     name: "blackout",
     what: "all machines lose power",
     share: 0.2,
-    async cause(site, { dice }) {
+    async cause(site, { prng }) {
       const machines = [...site.machines];
       for (const machine of machines) machine.cutPower();
-      await Promise.all(machines.map((each) => site.startAfter(each, dice.logUniform(100, 4_000))));
+      await Promise.all(machines.map((each) => site.startAfter(each, prng.logUniform(100, 4_000))));
     },
   },
   {
@@ -136,9 +136,9 @@ export const FAULTS: readonly Fault[] = [
     name: "late-clients",
     what: "the requests of some clients, or the responses to them, are held up",
     share: 0.3,
-    async cause({ world, network }, { durationMs, dice }) {
-      const address = dice.pick(USER_ADDRESSES);
-      const cut: Cut = dice.chance(0.5) ? (from) => from === address : (_, to) => to === address;
+    async cause({ world, network }, { durationMs, prng }) {
+      const address = prng.pick(USER_ADDRESSES);
+      const cut: Cut = prng.chance(0.5) ? (from) => from === address : (_, to) => to === address;
       network.cuts.add(cut);
       await world.sleep(durationMs);
       network.cuts.delete(cut);
@@ -148,10 +148,10 @@ export const FAULTS: readonly Fault[] = [
     name: "reset",
     what: "connections of a node break, with what is on the way",
     share: 0.4,
-    async cause(site, { machine, dice }) {
-      await nextWrite(site, { machine, dice });
+    async cause(site, { machine, prng }) {
+      await nextWrite(site, { machine, prng });
       for (const resource of machine.run?.process.resources ?? []) {
-        if (resource instanceof Socket && dice.chance(0.7)) resource.reset();
+        if (resource instanceof Socket && prng.chance(0.7)) resource.reset();
       }
     },
   },
@@ -159,8 +159,8 @@ export const FAULTS: readonly Fault[] = [
     name: "slow-network",
     what: "all packets are late",
     share: 0.3,
-    async cause(site, { durationMs, dice }) {
-      site.network.extraMsMax = dice.logUniform(5, 400);
+    async cause(site, { durationMs, prng }) {
+      site.network.extraMsMax = prng.logUniform(5, 400);
       await site.endAfter(site.world.sleep(durationMs / 2), () => site.network.extraMsMax = 0);
     },
   },
@@ -168,8 +168,8 @@ export const FAULTS: readonly Fault[] = [
     name: "slow-link",
     what: "a machine has little bandwidth",
     share: 0.3,
-    async cause(site, { machine: { address }, durationMs, dice }) {
-      site.network.throttle(address, dice.logUniform(200_000, 5_000_000));
+    async cause(site, { machine: { address }, durationMs, prng }) {
+      site.network.throttle(address, prng.logUniform(200_000, 5_000_000));
       await site.endAfter(site.world.sleep(durationMs), () => site.network.unthrottle(address));
     },
   },
@@ -177,8 +177,8 @@ export const FAULTS: readonly Fault[] = [
     name: "slow-disk",
     what: "a disk is slow, or hangs",
     share: 0.4,
-    async cause(site, { machine, durationMs, dice }) {
-      machine.drive.extraMs = dice.chance(0.3) ? Infinity : dice.logUniform(5, 200);
+    async cause(site, { machine, durationMs, prng }) {
+      machine.drive.extraMs = prng.chance(0.3) ? Infinity : prng.logUniform(5, 200);
       await site.endAfter(site.world.sleep(durationMs / 2), () => machine.drive.extraMs = 0);
     },
   },
@@ -186,8 +186,8 @@ export const FAULTS: readonly Fault[] = [
     name: "slow-cpu",
     what: "a processor is so slow that all work runs in slices",
     share: 0.4,
-    async cause(site, { machine, durationMs, dice }) {
-      machine.slowDown(dice.logUniform(0.5, 3) / site.plan.workMs);
+    async cause(site, { machine, durationMs, prng }) {
+      machine.slowDown(prng.logUniform(0.5, 3) / site.plan.workMs);
       await site.endAfter(site.world.sleep(durationMs), () => machine.slowDown(1));
     },
   },
@@ -195,8 +195,8 @@ export const FAULTS: readonly Fault[] = [
     name: "small-disk",
     what: "other files leave a disk about the room that the log may need",
     share: 0.3,
-    async cause(site, { machine, durationMs, dice }) {
-      machine.drive.files.capacityBytes = LOG_ROOM_BYTES_MIN + dice.logUniform(10_000, 2_000_000);
+    async cause(site, { machine, durationMs, prng }) {
+      machine.drive.files.capacityBytes = LOG_ROOM_BYTES_MIN + prng.logUniform(10_000, 2_000_000);
       await site.endAfter(
         site.world.sleep(durationMs),
         () => machine.drive.files.capacityBytes = CAPACITY_BYTES,
@@ -208,14 +208,14 @@ export const FAULTS: readonly Fault[] = [
     what: "other files fill a disk, or all disks",
     share: 0.3,
     async cause(site, target) {
-      const { durationMs, dice } = target;
+      const { durationMs, prng } = target;
       const disks = oneOrAll(site, target).map(({ drive }) => drive.files);
       for (const files of disks) {
         files.capacityBytes = Math.max(
           0,
-          files.usedBytes + Math.floor(dice.between(-12_000, 4_000)),
+          files.usedBytes + Math.floor(prng.between(-12_000, 4_000)),
         );
-        files.isQuota = dice.chance(0.5);
+        files.isQuota = prng.chance(0.5);
       }
       const duration = Promise.all([site.world.sleep(durationMs), maybeRestart(site, target)]);
       await site.endAfter(duration, () => {
@@ -228,11 +228,11 @@ export const FAULTS: readonly Fault[] = [
     what: "reads, writes or syncs of a disk fail, now and then or always",
     share: 0.3,
     async cause(site, target) {
-      const { machine, durationMs, dice } = target;
-      const kinds = dice.pick(FAILING)!;
-      const share = dice.pick([0.05, 0.3, 1])!;
+      const { machine, durationMs, prng } = target;
+      const kinds = prng.pick(FAILING)!;
+      const share = prng.pick([0.05, 0.3, 1])!;
       machine.drive.fails = (kind) => {
-        const fails = kinds.includes(kind) && dice.chance(share);
+        const fails = kinds.includes(kind) && prng.chance(share);
         if (fails) site.world.note(`${machine.name} fails to ${kind}`);
         return fails;
       };
@@ -247,14 +247,14 @@ export const FAULTS: readonly Fault[] = [
     what: "a clock, or each one, jumps by up to a year and drifts until it is corrected",
     share: 0.3,
     async cause(site, target) {
-      const { durationMs, dice } = target;
+      const { durationMs, prng } = target;
       const machines = oneOrAll(site, target);
       site.driftsSinceMs = Math.min(site.driftsSinceMs, site.world.nowMs);
       for (const machine of machines) {
         const { name, clock } = machine;
         site.wrongClocks.add(machine);
-        clock.aheadMs = dice.pick([1, -1])! * Math.round(dice.logUniform(1_000, YEAR_MS));
-        clock.rate = 1 + dice.between(-DRIFT_MAX, DRIFT_MAX);
+        clock.aheadMs = prng.pick([1, -1])! * Math.round(prng.logUniform(1_000, YEAR_MS));
+        clock.rate = 1 + prng.between(-DRIFT_MAX, DRIFT_MAX);
         site.world.note(`${name} is ${clock.aheadMs} ms ahead`);
       }
       const duration = Promise.all([site.world.sleep(durationMs), maybeRestart(site, target)]);
@@ -283,25 +283,25 @@ export const FAULTS: readonly Fault[] = [
 /** Picks one of `faults` and a machine, and injects the fault. It favours the leader's machine. */
 export async function causeFault(
   site: VirtualCluster,
-  { faults, dice }: { readonly faults: readonly Fault[]; readonly dice: Dice },
+  { faults, prng }: { readonly faults: readonly Fault[]; readonly prng: Prng },
 ): Promise<void> {
   await site.untilReleased();
-  const fault = dice.pick(faults);
+  const fault = prng.pick(faults);
   if (fault === undefined) return;
-  const machine = (dice.chance(0.3) ? site.leader : undefined) ?? dice.pick([...site.machines])!;
-  const durationMs = dice.logUniform(300, 15_000);
+  const machine = (prng.chance(0.3) ? site.leader : undefined) ?? prng.pick([...site.machines])!;
+  const durationMs = prng.logUniform(300, 15_000);
   site.world.note(`fault: ${fault.name} at ${machine.name}, ${Math.round(durationMs)} ms`);
   site.begun.add(fault.name);
-  await fault.cause(site, { machine, durationMs, dice });
+  await fault.cause(site, { machine, durationMs, prng });
 }
 
-function oneOrAll({ machines }: VirtualCluster, { machine, dice }: Target): readonly Machine[] {
-  return dice.chance(0.25) ? [...machines] : [machine];
+function oneOrAll({ machines }: VirtualCluster, { machine, prng }: Target): readonly Machine[] {
+  return prng.chance(0.25) ? [...machines] : [machine];
 }
 
 /** Sometimes restarts the node, so that its shutdown and startup run under the fault too. */
-async function maybeRestart(site: VirtualCluster, { machine, dice }: Target): Promise<void> {
-  if (!dice.chance(0.3)) return;
+async function maybeRestart(site: VirtualCluster, { machine, prng }: Target): Promise<void> {
+  if (!prng.chance(0.3)) return;
   await machine.stop();
   await site.startAfter(machine, 0);
 }
@@ -312,11 +312,11 @@ async function maybeRestart(site: VirtualCluster, { machine, dice }: Target): Pr
  */
 async function nextWrite(
   site: VirtualCluster,
-  { machine, dice }: Omit<Target, "durationMs">,
+  { machine, prng }: Omit<Target, "durationMs">,
 ): Promise<void> {
   const { world, plan } = site;
   await nextOperation(site, machine);
-  await world.sleep(dice.between(0, 2 * (plan.syncMs + plan.latencyMs)));
+  await world.sleep(prng.between(0, 2 * (plan.syncMs + plan.latencyMs)));
   await site.untilReleased();
 }
 
@@ -327,13 +327,13 @@ async function nextOperation({ world }: VirtualCluster, { drive }: Machine): Pro
   await Promise.race([promise, world.sleep(WRITE_WAIT_MS_MAX)]);
 }
 
-function drawCut(site: VirtualCluster, { machine, dice }: Target): Cut {
+function drawCut(site: VirtualCluster, { machine, prng }: Target): Cut {
   const others = [...site.machines]
     .filter((each) => each !== machine)
     .map(({ address }) => address);
   const inside = new Set([machine.address]);
-  const shape = dice.pick(["alone", "alone", "with its clients", "group", "link", "mute", "deaf"]);
-  const other = dice.pick(others);
+  const shape = prng.pick(["alone", "alone", "with its clients", "group", "link", "mute", "deaf"]);
+  const other = prng.pick(others);
   if (shape === "group" && other !== undefined) inside.add(other);
   site.world.note(`partition: ${[...inside]} ${shape}${shape === "link" ? ` to ${other}` : ""}`);
   const isOutside = (address: string) =>

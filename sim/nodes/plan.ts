@@ -7,7 +7,7 @@
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import type { PlanLimits } from "@raftkv/sim";
-import { Dice } from "./world/dice.ts";
+import { Prng } from "./world/prng.ts";
 
 /** The cluster of one run, its settings, and what may happen to it. */
 export interface Plan {
@@ -68,13 +68,13 @@ export function drawPlan(
   happenings: readonly Happening[],
   { without = [], stormMsMax = Infinity }: PlanLimits,
 ): Plan {
-  const dice = new Dice(seed, "plan");
+  const prng = new Prng(seed, "plan");
   const versions = Object.values(STATE_VERSIONS)
     .filter((version) => version >= STATE_VERSIONS.extended && version < STATE_VERSIONS.latest);
-  const size = dice.pick([1, 3, 3, 3, 3, 3, 3, 4, 5, 5])!;
-  const founders = new Dice(seed, "growth").chance(0.3) ? 1 : size;
+  const size = prng.pick([1, 3, 3, 3, 3, 3, 3, 4, 5, 5])!;
+  const founders = new Prng(seed, "growth").chance(0.3) ? 1 : size;
   // Each happening has its own generator, so adding one does not shift the other draws of a seed.
-  const drawn = happenings.filter(({ name, share }) => new Dice(seed, name).chance(share)).map((
+  const drawn = happenings.filter(({ name, share }) => new Prng(seed, name).chance(share)).map((
     { name },
   ) => name);
   return {
@@ -82,20 +82,20 @@ export function drawPlan(
     joiners: size - founders,
     // With healing on, empty members never found a second store before a recovery. Runs with
     // `recover` therefore turn healing off more often.
-    heals: dice.chance(drawn.includes("recover") ? 0.4 : 0.8),
-    versionMax: dice.chance(0.2) ? dice.pick(versions)! : null,
-    snapshotLogBytes: Math.round(dice.logUniform(2_000, 60_000)),
+    heals: prng.chance(drawn.includes("recover") ? 0.4 : 0.8),
+    versionMax: prng.chance(0.2) ? prng.pick(versions)! : null,
+    snapshotLogBytes: Math.round(prng.logUniform(2_000, 60_000)),
     segmentBytes: 16_384,
-    hasBackups: dice.chance(drawn.includes("old-disks") ? 0.8 : 0.3),
-    latencyMs: dice.logUniform(0.1, 8),
-    syncMs: dice.logUniform(0.2, 15),
-    workMs: dice.logUniform(0.002, 0.2),
-    requestMs: dice.logUniform(60, 300),
-    faultMs: dice.logUniform(1_000, 6_000),
-    procedureMs: dice.logUniform(1_500, 5_000),
-    stormMs: Math.min(stormMsMax, Math.round(dice.between(12_000, 30_000))),
+    hasBackups: prng.chance(drawn.includes("old-disks") ? 0.8 : 0.3),
+    latencyMs: prng.logUniform(0.1, 8),
+    syncMs: prng.logUniform(0.2, 15),
+    workMs: prng.logUniform(0.002, 0.2),
+    requestMs: prng.logUniform(60, 300),
+    faultMs: prng.logUniform(1_000, 6_000),
+    procedureMs: prng.logUniform(1_500, 5_000),
+    stormMs: Math.min(stormMsMax, Math.round(prng.between(12_000, 30_000))),
     faults: drawn.filter((name) => !without.includes(name)),
-    historyRevisions: dice.chance(0.2) ? 40 : null,
+    historyRevisions: prng.chance(0.2) ? 40 : null,
   };
 }
 

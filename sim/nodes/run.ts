@@ -107,10 +107,10 @@ class Run {
     this.#residents.start();
     fleet?.start();
     const before = await this.#live("first", site.plan.stormMs);
-    const dice = this.#world.diceFor("disaster");
-    const disaster = dice.pick(this.#storm.planned(DISASTERS));
-    const breach = site.recordsHistory ? dice.pick(this.#storm.planned(BREACHES)) : undefined;
-    if (breach !== undefined && (disaster === undefined || dice.chance(0.5))) {
+    const prng = this.#world.prngFor("disaster");
+    const disaster = prng.pick(this.#storm.planned(DISASTERS));
+    const breach = site.recordsHistory ? prng.pick(this.#storm.planned(BREACHES)) : undefined;
+    if (breach !== undefined && (disaster === undefined || prng.chance(0.5))) {
       if (fleet !== null) await this.#storm.finish("end of the fleet", () => fleet.end());
       this.#residents.isBusy = true;
       return await this.#storm.finishUnderFaults(breach.name, breach.run);

@@ -19,7 +19,7 @@ import { grow } from "./operator/members.ts";
 import { type Job, Operator, type Procedure } from "./operator/operator.ts";
 import { describePlan, type Happening, type Plan } from "./plan.ts";
 import type { VirtualCluster } from "./site/virtual_cluster.ts";
-import type { Dice } from "./world/dice.ts";
+import type { Prng } from "./world/prng.ts";
 import type { World } from "./world/world.ts";
 
 /** The mean time between two checks that a majority serves (`checks/majority.ts`). */
@@ -103,13 +103,13 @@ export class Storm {
     const { world, plan } = site;
     const endMs = world.nowMs + stormMs;
     let isOver = false;
-    const repeat = (part: string, meanMs: number, task: (dice: Dice) => Promise<void>) => {
-      const dice = world.diceFor(`${name} ${part}`);
+    const repeat = (part: string, meanMs: number, task: (prng: Prng) => Promise<void>) => {
+      const prng = world.prngFor(`${name} ${part}`);
       world.spawn(async () => {
         for (;;) {
-          await world.sleep(dice.waitMs(meanMs));
+          await world.sleep(prng.waitMs(meanMs));
           if (isOver) return;
-          world.spawn(() => task(dice));
+          world.spawn(() => task(prng));
         }
       });
     };
@@ -117,24 +117,24 @@ export class Storm {
     const faults = this.planned(FAULTS);
     const procedures = this.planned(this.#procedures);
     repeat("requests", plan.requestMs, () => load.act());
-    repeat("faults", plan.faultMs, async (dice) => {
-      if (isStormy()) await causeFault(site, { faults, dice });
+    repeat("faults", plan.faultMs, async (prng) => {
+      if (isStormy()) await causeFault(site, { faults, prng });
     });
-    repeat("checks", CHECK_MS, async (dice) => {
-      if (isStormy() && site.isSetUp) await checkMajority(operator, dice);
+    repeat("checks", CHECK_MS, async (prng) => {
+      if (isStormy() && site.isSetUp) await checkMajority(operator, prng);
     });
-    repeat("procedures", plan.procedureMs, async (dice) => {
-      const procedure = dice.pick(procedures);
+    repeat("procedures", plan.procedureMs, async (prng) => {
+      const procedure = prng.pick(procedures);
       if (procedure === undefined || !isStormy() || !site.isSetUp) return;
       if (operator.jobs.size >= JOBS_MAX) return;
       const before = site.store.configurations.committed;
       site.begun.add(procedure.name);
       await operator.carryOut(procedure.name, procedure.run);
       const hasChanged = site.store.configurations.committed !== before;
-      if (hasChanged && isStormy()) await checkMajority(operator, dice);
+      if (hasChanged && isStormy()) await checkMajority(operator, prng);
     });
     await world.sleep(stormMs);
-    if (site.isSetUp) await checkMajority(operator, world.diceFor(`${name} last check`));
+    if (site.isSetUp) await checkMajority(operator, world.prngFor(`${name} last check`));
     isOver = true;
   }
 
@@ -175,15 +175,15 @@ export class Storm {
   async finishUnderFaults<T>(name: string, steps: (job: Job) => Promise<T>): Promise<T> {
     const site = this.#site;
     const { world, plan } = site;
-    const dice = world.diceFor(`${name} faults`);
+    const prng = world.prngFor(`${name} faults`);
     const faults = this.planned(FAULTS);
     const stormMs = plan.stormMs / 3;
     const endMs = world.nowMs + stormMs;
     let isOver = false;
     const rage = async () => {
-      while (!await world.until(() => isOver, Math.min(dice.waitMs(plan.faultMs), stormMs))) {
+      while (!await world.until(() => isOver, Math.min(prng.waitMs(plan.faultMs), stormMs))) {
         if (site.isHeld) continue;
-        if (world.nowMs < endMs) world.spawn(() => causeFault(site, { faults, dice }));
+        if (world.nowMs < endMs) world.spawn(() => causeFault(site, { faults, prng }));
         else site.calm();
       }
     };

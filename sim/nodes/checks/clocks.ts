@@ -32,7 +32,7 @@ export const CLOCK_JUMP: Procedure = {
   what: "at the end, the clocks of the leader or of all jump by hours while keys wait to expire",
   share: 0.12,
   async run(job) {
-    const { site, operator, dice } = job;
+    const { site, operator, prng } = job;
     const { world } = site;
     const members = [...site.members];
     await job.until("a leader", () => site.leader !== undefined);
@@ -48,7 +48,7 @@ export const CLOCK_JUMP: Procedure = {
       );
       await job.retry("a write", () => denoKv.set([key], 1, { expireIn: ms }));
     }
-    const wrong = dice.chance(0.25) ? members : [site.leader ?? members[0]!];
+    const wrong = prng.chance(0.25) ? members : [site.leader ?? members[0]!];
     await jump(job, wrong);
     await world.sleep(LIVES_MS.short + REACTION_MS);
     for (const key of Object.keys(LIVES_MS)) {
@@ -72,12 +72,12 @@ export const CLOCK_JUMP: Procedure = {
  * lead.
  */
 async function jump(job: Job, machines: readonly Machine[]): Promise<void> {
-  const { operator, dice } = job;
-  const aheadMs = dice.pick([1, -1])! * dice.logUniform(2, 1_000) * HOUR_MS;
+  const { operator, prng } = job;
+  const aheadMs = prng.pick([1, -1])! * prng.logUniform(2, 1_000) * HOUR_MS;
   job.note(`${machines.map(({ name }) => name)} are ${aheadMs} ms ahead`);
   for (const { clock } of machines) clock.aheadMs = aheadMs;
-  if (dice.chance(0.5)) return;
-  const machine = dice.pick(machines)!;
+  if (prng.chance(0.5)) return;
+  const machine = prng.pick(machines)!;
   await shutDown(job, machine);
   machine.start();
   await job.ready(machine);

@@ -84,7 +84,7 @@ async function keysOn(
     readonly revision: number;
   },
 ): Promise<Set<string>> {
-  const drive = new Drive(job.dice, 0);
+  const drive = new Drive(job.prng, 0);
   machine.drive.copyTo(drive, DATA);
   const { state } = await recoverOn(job, { drive, id: machine.nodeId!, url: machine.url });
   return new Set(keys.filter((key) => {

@@ -18,7 +18,7 @@ import { type Configuration, isVoter } from "@raftkv/core/raft";
 import type { Operator } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
-import type { Dice } from "../world/dice.ts";
+import type { Prng } from "../world/prng.ts";
 import type { Cut } from "../world/network.ts";
 import { probe, SERVING_MS_MAX } from "./serving.ts";
 import { checkStray } from "./strays.ts";
@@ -28,24 +28,24 @@ import { checkStray } from "./strays.ts";
  * connects and starts them, kills or cuts off the other members, and asks each chosen voter for a
  * write and a read. Stray, empty and removed nodes mostly stay up.
  */
-export async function checkMajority(operator: Operator, dice: Dice): Promise<void> {
+export async function checkMajority(operator: Operator, prng: Prng): Promise<void> {
   const { site } = operator;
   const { world, network } = site;
   await site.hold(async () => {
-    const majority = drawMajority(site, dice);
+    const majority = drawMajority(site, prng);
     if (majority === null) return;
     const { committed } = site.store.configurations;
     const isMember = ({ nodeId, isStray }: Machine) =>
       !isStray && committed.members.some(({ id }) => id === nodeId);
     const others = [...site.machines].filter((each) =>
-      each.run !== null && !majority.includes(each) && (isMember(each) || dice.chance(0.2))
+      each.run !== null && !majority.includes(each) && (isMember(each) || prng.chance(0.2))
     );
     world.note(`check: ${majority.map(({ name }) => name)} must serve`);
-    const cutOff = others.filter(() => dice.chance(0.4)).map(({ address }) => address);
+    const cutOff = others.filter(() => prng.chance(0.4)).map(({ address }) => address);
     const cut: Cut = (from, to) => cutOff.includes(from) || cutOff.includes(to);
     network.cuts.add(cut);
     for (const machine of others.filter(({ address }) => !cutOff.includes(address))) {
-      if (dice.chance(0.5)) machine.kill();
+      if (prng.chance(0.5)) machine.kill();
       else machine.cutPower();
     }
     if (await demandService(operator, majority)) {
@@ -54,13 +54,13 @@ export async function checkMajority(operator: Operator, dice: Dice): Promise<voi
     }
     network.cuts.delete(cut);
     for (const machine of others) {
-      world.spawn(() => site.startAfter(machine, dice.logUniform(50, 8_000)));
+      world.spawn(() => site.startAfter(machine, prng.logUniform(50, 8_000)));
     }
   });
 }
 
 /** Returns a majority without a spare voter, or null if too few voters are available. */
-function drawMajority({ machines, store }: VirtualCluster, dice: Dice): Machine[] | null {
+function drawMajority({ machines, store }: VirtualCluster, prng: Prng): Machine[] | null {
   const { committed } = store.configurations;
   const isListed = ({ nodeId }: Machine) => committed.members.some(({ id }) => id === nodeId);
   // Two members cannot link if neither has the address of the other.
@@ -68,7 +68,7 @@ function drawMajority({ machines, store }: VirtualCluster, dice: Dice): Machine[
     (hasUrlOf(committed, one) && hasUrlOf(committed, other)) ||
     hasUrlOf(one.configuration, other) || hasUrlOf(other.configuration, one);
   let majority: Machine[] = [];
-  for (const machine of dice.shuffled(machines)) {
+  for (const machine of prng.shuffled(machines)) {
     if (!machine.isEnabled || machine.isStray || machine.isDamaged || !isListed(machine)) continue;
     if (majority.every((other) => canLink(machine, other))) majority.push(machine);
   }
@@ -77,7 +77,7 @@ function drawMajority({ machines, store }: VirtualCluster, dice: Dice): Machine[
   if (!isQuorum(majority)) return null;
   // Most of the time it keeps the nodes that have had the least time to learn of each other.
   const uptimeOf = ({ run }: Machine) => run?.healthyMs ?? 0;
-  if (dice.chance(0.7)) majority.sort((a, b) => uptimeOf(b) - uptimeOf(a));
+  if (prng.chance(0.7)) majority.sort((a, b) => uptimeOf(b) - uptimeOf(a));
   for (const machine of majority) {
     const fewer = majority.filter((each) => each !== machine);
     if (isQuorum(fewer)) majority = fewer;

@@ -47,12 +47,12 @@ export async function startSpecialists(
 ): Promise<() => Promise<void>> {
   const { site } = storm.operator;
   const { world, plan, members } = site;
-  const dice = world.diceFor("specialists");
-  const founders = dice.shuffled(members);
+  const prng = world.prngFor("specialists");
+  const founders = prng.shuffled(members);
   const urls = founders.map(({ url }) => url);
   const specialists = new Specialists<VirtualUser>(
     () =>
-      load.createUser({ endpoints: dice.chance(0.8) ? urls.slice(0, 1) : urls, discover: true }),
+      load.createUser({ endpoints: prng.chance(0.8) ? urls.slice(0, 1) : urls, discover: true }),
     (error) => judgeError(site, error, { who: "a specialist", rule: "failover" }),
   );
   const probe = () =>
@@ -72,7 +72,7 @@ export async function startSpecialists(
     for (const old of members.size < 3 ? [] : foundersFirst.slice(0, isTurnover ? Infinity : 1)) {
       await world.sleep(LEARN_MS);
       if (isTurnover) await storm.finish("turnover", (job) => replace(job, old));
-      else if (dice.chance(0.5)) old.kill();
+      else if (prng.chance(0.5)) old.kill();
       else old.cutPower();
       await probe();
       if (specialists.users.size > 0) {

@@ -32,7 +32,7 @@ import type { Rule } from "../rules.ts";
 import type { Store } from "../site/store.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import { isFailure } from "../workloads/checkers/failures.ts";
-import type { Dice } from "../world/dice.ts";
+import type { Prng } from "../world/prng.ts";
 import { Process } from "../world/process.ts";
 import { connectOptionsOf } from "./native_client.ts";
 import { judgeError, USER_ADDRESSES } from "./virtual_user.ts";
@@ -75,7 +75,7 @@ interface Service {
 export class Fleet {
   readonly #operator: Operator;
   readonly #site: VirtualCluster;
-  readonly #dice: Dice;
+  readonly #prng: Prng;
   readonly #history: PrefixHistory;
   readonly #checker: RegistrationChecker;
   readonly #services = new Set<Service>();
@@ -88,7 +88,7 @@ export class Fleet {
     const { site } = operator;
     this.#operator = operator;
     this.#site = site;
-    this.#dice = site.world.diceFor("fleet");
+    this.#prng = site.world.prngFor("fleet");
     this.#history = new PrefixHistory(site, PREFIX);
     this.#checker = new RegistrationChecker(site.world);
     this.#history.onChange = (change) => this.#checker.onChange(change);
@@ -139,17 +139,17 @@ export class Fleet {
     world.spawn(async () => {
       while (!this.#isOver) {
         await step();
-        await world.sleep(this.#dice.waitMs(meanMs));
+        await world.sleep(this.#prng.waitMs(meanMs));
       }
     });
   }
 
   /** Kills or closes services at random, and starts a new one if too few are running. */
   #supervise(): void {
-    const dice = this.#dice;
+    const prng = this.#prng;
     for (const service of this.#services) {
-      if (this.#isCalm || !dice.chance(POLL_MS / LIFE_MS_MEAN)) continue;
-      if (dice.chance(0.3)) this.#kill(service);
+      if (this.#isCalm || !prng.chance(POLL_MS / LIFE_MS_MEAN)) continue;
+      if (prng.chance(0.3)) this.#kill(service);
       else this.#site.world.spawn(() => this.#close(service));
     }
     if (this.#services.size < SERVICES) this.#launch();
@@ -158,16 +158,16 @@ export class Fleet {
   #launch(): void {
     const { world, network, store, application: { token } } = this.#site;
     const name = `service ${++this.#count}`;
-    const dice = world.diceFor(name);
-    const endpoints = dice.shuffled(this.#operator.trusted).map(({ url }) => url);
+    const prng = world.prngFor(name);
+    const endpoints = prng.shuffled(this.#operator.trusted).map(({ url }) => url);
     if (endpoints.length === 0) return;
-    const process = new Process(world, dice.pick(USER_ADDRESSES)!);
-    const program = { network, process, dice, endpoints, token, timeoutMs: 3_000 };
+    const process = new Process(world, prng.pick(USER_ADDRESSES)!);
+    const program = { network, process, prng, endpoints, token, timeoutMs: 3_000 };
     const kv = connect({
-      ...connectOptionsOf(program, dice.pick(["HTTP", "WebSocket"] as const)),
+      ...connectOptionsOf(program, prng.pick(["HTTP", "WebSocket"] as const)),
       onError: ({ message }) => world.note(`${name}: ${message}`),
     });
-    const wanted = dice.pick(NAMES)!;
+    const wanted = prng.pick(NAMES)!;
     const service: Service = { name, wanted, kv, process, endpoints, firstStore: store };
     world.note(`${name} starts for ${wanted}`);
     this.#services.add(service);
@@ -198,7 +198,7 @@ export class Fleet {
   /** Ends a service cleanly, by closing either its registration or just its client. */
   async #close(service: Service): Promise<void> {
     this.#forget(service, "closes");
-    if (this.#dice.chance(0.5)) await service.registration?.close();
+    if (this.#prng.chance(0.5)) await service.registration?.close();
     else await service.kv.close();
     service.process.kill({ isPowerCut: false });
   }
@@ -215,15 +215,15 @@ export class Fleet {
   }
 
   async #meddle(kv: Pick<ConnectedClient, "txn" | "put" | "delete">): Promise<void> {
-    const dice = this.#dice;
+    const prng = this.#prng;
     const value = `meddler ${++this.#count}`;
-    const key = PREFIX + dice.pick(NAMES)!;
-    if (dice.chance(0.6)) {
+    const key = PREFIX + prng.pick(NAMES)!;
+    if (prng.chance(0.6)) {
       await kv.txn().then(put(`${PREFIX}host`, value), put(`${PREFIX}password`, value)).commit();
       return;
     }
-    if (dice.chance(0.6)) await kv.delete(key);
-    if (dice.chance(0.6)) await kv.put(key, value, dice.chance(0.5) ? { ttl: TTL_SECONDS } : {});
+    if (prng.chance(0.6)) await kv.delete(key);
+    if (prng.chance(0.6)) await kv.put(key, value, prng.chance(0.5) ? { ttl: TTL_SECONDS } : {});
   }
 
   /**

@@ -33,7 +33,7 @@ import {
 } from "../workloads/workload.ts";
 import { WORKLOADS } from "../workloads/workloads.ts";
 import { DRIFT_MAX } from "../world/hardware_clock.ts";
-import type { Dice } from "../world/dice.ts";
+import type { Prng } from "../world/prng.ts";
 import { destinationOf, hasStayedUp } from "./node_checks.ts";
 import { QuietWatch } from "./quiet_watch.ts";
 import { judgeError, VirtualUser, type VirtualUserOptions } from "./virtual_user.ts";
@@ -86,7 +86,7 @@ export class VirtualLoad implements Load {
   answered = 0;
   readonly #site: VirtualCluster;
   readonly #name: string;
-  readonly #dice: Dice;
+  readonly #prng: Prng;
   readonly #workloads: readonly Running[];
   readonly #users: VirtualUser[] = [];
   readonly #rows: (VirtualUser | undefined)[] = [];
@@ -100,7 +100,7 @@ export class VirtualLoad implements Load {
     const { world, plan: { faults } } = site;
     this.#site = site;
     this.#name = name;
-    this.#dice = world.diceFor(`load ${name}`);
+    this.#prng = world.prngFor(`load ${name}`);
     const hasDateJumped = () => site.hasDateJumped;
     // A key expires by the leader's clock, which may run fast after a clock fault. The ledger
     // therefore gets the latest time that such a clock could have reached.
@@ -197,17 +197,17 @@ export class VirtualLoad implements Load {
 
   /** Starts a client program, with random values for omitted options. The caller must kill it. */
   createUser(options: Partial<VirtualUserOptions>): VirtualUser {
-    const dice = this.#dice;
-    const urls = dice.shuffled(this.#site.machines).map(({ url }) => url);
+    const prng = this.#prng;
+    const urls = prng.shuffled(this.#site.machines).map(({ url }) => url);
     const isPlain = options.protocol === "plain" || options.protocol === "etcd";
-    const endpoints = isPlain || dice.chance(0.5) ? urls.slice(0, 1) : urls;
+    const endpoints = isPlain || prng.chance(0.5) ? urls.slice(0, 1) : urls;
     return new VirtualUser(this.#site, {
       name: `${this.#name} ${++this.#userCount}`,
       protocol: "native",
       endpoints,
-      discover: dice.chance(endpoints.length === 1 ? 0.3 : 0.8),
+      discover: prng.chance(endpoints.length === 1 ? 0.3 : 0.8),
       token: this.#token,
-      timeoutMs: Math.round(dice.logUniform(800, 5_000)),
+      timeoutMs: Math.round(prng.logUniform(800, 5_000)),
       ...options,
     });
   }
@@ -220,15 +220,15 @@ export class VirtualLoad implements Load {
 
   #drawWorkload(): Running {
     const [numbers, ...others] = this.#workloads;
-    const drawn = others.find(() => this.#dice.chance(STEP_SHARE));
+    const drawn = others.find(() => this.#prng.chance(STEP_SHARE));
     const { length } = [...this.open].filter(({ workload }) => workload === drawn);
     return drawn !== undefined && length < drawn.users ? drawn : numbers!;
   }
 
   #drawUser(): VirtualUser {
-    const row = Math.floor(this.#dice.between(0, ROWS.length));
+    const row = Math.floor(this.#prng.between(0, ROWS.length));
     const known = this.#rows[row];
-    if (known?.program.process.isAlive && !this.#dice.chance(1 / STEPS_OF_A_PROGRAM)) return known;
+    if (known?.program.process.isAlive && !this.#prng.chance(1 / STEPS_OF_A_PROGRAM)) return known;
     return this.#rows[row] = this.#addUser({ protocol: ROWS[row]! });
   }
 

@@ -29,10 +29,10 @@ export function connectOptionsOf(
   program: Program,
   transport: "HTTP" | "WebSocket" = "HTTP",
 ): ConnectOptions & { readonly timers: Timers; readonly timeoutMs: number } {
-  const { network, process, dice, endpoints, timeoutMs } = program;
+  const { network, process, prng, endpoints, timeoutMs } = program;
   // In Deno and Node, the client has a `fetch` that never resends, and sockets that stay open while
   // it is idle. With those of a program it has neither. The simulator covers both cases.
-  const isNative = dice.chance(0.5);
+  const isNative = prng.chance(0.5);
   const kept = isNative ? { setReferenced() {} } : {};
   return {
     endpoints,
@@ -44,7 +44,7 @@ export function connectOptionsOf(
     webSocket: transport === "WebSocket" &&
       ((url, protocol) =>
         Object.assign(new VirtualWebSocket(network, process, { url, protocol }), kept)),
-    random: dice.random,
+    random: prng.random,
     timers: timersOf(process),
   };
 }

@@ -63,18 +63,18 @@ export class QuietWatch {
 
   /** Watches and writes until `drain` is called. */
   async run(): Promise<void> {
-    const { process, dice } = this.#program;
+    const { process, prng } = this.#program;
     this.#site.world.spawn(() => this.#write());
     while (!this.#isDraining) {
       const program = this.#atAnyNode();
       this.#destination = destinationOf(this.#site, program);
       const leave = this.#leave = new AbortController();
-      process.after(dice.logUniform(300, 5_000), () => {
+      process.after(prng.logUniform(300, 5_000), () => {
         if (!this.#isDraining) leave.abort();
       });
       await this.#follow(new EtcdClient(program)).catch(this.#onError);
       this.#destination = null;
-      await process.wait(dice.logUniform(100, 4_000));
+      await process.wait(prng.logUniform(100, 4_000));
     }
   }
 
@@ -151,30 +151,30 @@ export class QuietWatch {
   }
 
   async #write(): Promise<void> {
-    const { process, dice } = this.#program;
+    const { process, prng } = this.#program;
     while (!this.#isDraining) {
       const client = new EtcdClient(this.#atAnyNode());
-      await (dice.chance(0.3) ? this.#fillHistory(client) : this.#change(client)).catch(
+      await (prng.chance(0.3) ? this.#fillHistory(client) : this.#change(client)).catch(
         this.#onError,
       );
-      await process.wait(dice.logUniform(100, 2_500));
+      await process.wait(prng.logUniform(100, 2_500));
     }
   }
 
   async #change(client: EtcdClient): Promise<void> {
-    const { dice } = this.#program;
+    const { prng } = this.#program;
     const keys = this.#keys;
-    const key = `${keys.prefix}${dice.pick(["a", "b"])}`;
+    const key = `${keys.prefix}${prng.pick(["a", "b"])}`;
     const value = ++this.#count;
     keys.doubts++;
-    if (dice.chance(0.15)) {
+    if (prng.chance(0.15)) {
       await this.#ledger.write(
         [{ key, value, ttlMs: 1_000 }],
         () => client.putExpiring(key, value),
       );
       return;
     }
-    if (dice.chance(0.5)) await this.#ledger.write([{ key }], () => client.delete(key));
+    if (prng.chance(0.5)) await this.#ledger.write([{ key }], () => client.delete(key));
     else await this.#ledger.write([{ key, value }], () => client.put(key, value));
     keys.doubts--;
   }
@@ -195,7 +195,7 @@ export class QuietWatch {
   #atAnyNode(): Program {
     return {
       ...this.#program,
-      endpoints: [this.#program.dice.pick([...this.#site.machines])!.url],
+      endpoints: [this.#program.prng.pick([...this.#site.machines])!.url],
     };
   }
 

@@ -107,7 +107,7 @@ export class Residents {
 
   async #live(transport: "HTTP" | "WebSocket"): Promise<void> {
     const site = this.#site;
-    const dice = site.world.diceFor(`residents over ${transport}`);
+    const prng = site.world.prngFor(`residents over ${transport}`);
     let resident = this.#connect(transport);
     while (!this.#isOver) {
       const { process, endpoints } = resident.program;
@@ -115,22 +115,22 @@ export class Residents {
       // A client that began with the store of a stray needs a restart once the stray is gone.
       const isMisled = !resident.hasBegunRight && site.strays.length === 0 &&
         site.straysMetBy(process).length > 0;
-      if (isMisled || (!this.isBusy && dice.chance(isOutdated ? 0.5 : 0.05))) {
+      if (isMisled || (!this.isBusy && prng.chance(isOutdated ? 0.5 : 0.05))) {
         process.kill({ isPowerCut: false });
         resident = this.#connect(transport);
       }
       await this.#write(resident);
-      await site.world.sleep(dice.waitMs(this.isBusy || site.strays.length > 0 ? 400 : 2_000));
+      await site.world.sleep(prng.waitMs(this.isBusy || site.strays.length > 0 ? 400 : 2_000));
     }
   }
 
   #connect(transport: "HTTP" | "WebSocket"): Resident {
     const { world, network, machines, store, application: { token } } = this.#site;
     const name = `resident ${++this.#count} (${transport})`;
-    const dice = world.diceFor(name);
-    const endpoints = dice.shuffled(machines).map(({ url }) => url);
+    const prng = world.prngFor(name);
+    const endpoints = prng.shuffled(machines).map(({ url }) => url);
     const process = new Process(world, "10.1.1.1");
-    const program = { network, process, dice, endpoints, token, timeoutMs: 3_000 };
+    const program = { network, process, prng, endpoints, token, timeoutMs: 3_000 };
     const listed = new Set(store.configurations.committed.members.map(({ url }) => url));
     // A client that started while its store was stopping may never have received the member list.
     const isKnown = (url: string) => listed.has(url) && resident.last !== null;

@@ -2,7 +2,7 @@
 // HTTP, etcd's gRPC or Deno KV. This file also has the types and helpers that those clients share.
 
 import type { Outcome, StoredEntry, Timers, Value } from "@raftkv/client";
-import type { Dice } from "../world/dice.ts";
+import type { Prng } from "../world/prng.ts";
 import type { Network } from "../world/network.ts";
 import type { Process } from "../world/process.ts";
 
@@ -118,7 +118,7 @@ export function noResponse(error: unknown): Failure {
 export interface Program {
   readonly network: Network;
   readonly process: Process;
-  readonly dice: Dice;
+  readonly prng: Prng;
   /** The URLs of the nodes that the program knows. A plain client uses only the first. */
   readonly endpoints: readonly string[];
   /** Its bearer token, if it needs one. */

@@ -67,20 +67,20 @@ export class VirtualUser extends User {
   constructor(site: VirtualCluster, options: VirtualUserOptions) {
     const { world, network } = site;
     const { protocol, discover, endpoints } = options;
-    const dice = world.diceFor(options.name);
+    const prng = world.prngFor(options.name);
     const hosts = endpoints.map((url) => new URL(url).hostname);
-    const transport = dice.pick(["HTTP", "WebSocket"] as const)!;
+    const transport = prng.pick(["HTTP", "WebSocket"] as const)!;
     const name = `${options.name} (${protocol === "native" ? transport : protocol} at ${hosts})`;
-    const process = new LoyalProcess(site, dice.pick(USER_ADDRESSES)!);
+    const process = new LoyalProcess(site, prng.pick(USER_ADDRESSES)!);
     process.mayDial = (to) => {
       if (!discover && !hosts.includes(to)) world.fail("failover", `${name} discovers ${to}`);
       return ![...site.machines].some(({ address, isStray }) => isStray && address === to);
     };
-    const program = { ...options, network, process, dice };
+    const program = { ...options, network, process, prng };
     super({
       connect: { ...connectOptionsOf(program, transport), discover },
       fetch: new HttpClient(network, process, "pooled").fetch,
-      draw: new Draw(Math.floor(dice.between(0, 2 ** 32)), { isSmall: true }),
+      draw: new Draw(Math.floor(prng.between(0, 2 ** 32)), { isSmall: true }),
       hit: (mark) => world.hit(mark),
       protocol(user) {
         const client = protocol === "etcd" ? new EtcdClient(program) : PROTOCOLS[protocol](user);

@@ -69,7 +69,7 @@ export async function checkFlood(operator: Operator): Promise<FloodOutcomes> {
 
 async function flood(operator: Operator, urls: readonly string[]): Promise<FloodOutcomes> {
   const { world } = operator.site;
-  const dice = world.diceFor("flood");
+  const prng = world.prngFor("flood");
   const process = new Process(world, FLOOD_ADDRESS);
   const clients = urls.flatMap((url) =>
     Array.from(
@@ -80,9 +80,9 @@ async function flood(operator: Operator, urls: readonly string[]): Promise<Flood
   const outcomes = { applied: 0, not_applied: 0, unknown: 0 };
   const writes: Promise<unknown>[] = [];
   for (const endMs = world.nowMs + FLOOD_MS; world.nowMs < endMs;) {
-    const write = orFailure(dice.pick(clients)!.put(KEY, 1));
+    const write = orFailure(prng.pick(clients)!.put(KEY, 1));
     writes.push(write.then((end) => outcomes[end instanceof Failure ? end.outcome : "applied"]++));
-    await world.sleep(dice.waitMs(1_000 / WRITES_PER_SECOND));
+    await world.sleep(prng.waitMs(1_000 / WRITES_PER_SECOND));
   }
   await Promise.all(writes);
   process.kill({ isPowerCut: false });

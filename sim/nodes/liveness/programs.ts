@@ -76,14 +76,14 @@ export class Programs {
    */
   async start(core: readonly Machine[]): Promise<void> {
     const { world, network, members } = this.#operator.site;
-    const dice = world.diceFor("programs");
-    network.lookupsMs.set(HASTY_ADDRESS, dice.logUniform(1, 5_000));
+    const prng = world.prngFor("programs");
+    network.lookupsMs.set(HASTY_ADDRESS, prng.logUniform(1, 5_000));
     for (const kind of INTERFACES) {
       const audited = await countersOf(kind, this.#operator.programFor(urlsOf(core), 60_000));
       for (const isPatient of [true, false]) {
         const program = isPatient
           ? this.#operator.programFor(urlsOf(core), PATIENT_MS)
-          : this.#operator.programFor(urlsOf(members), Math.round(dice.logUniform(300, 10_000)));
+          : this.#operator.programFor(urlsOf(members), Math.round(prng.logUniform(300, 10_000)));
         const process = new Process(world, isPatient ? program.process.address : HASTY_ADDRESS);
         const counters = await countersOf(kind, { ...program, process });
         const what = `${isPatient ? "A patient" : "A hasty"} write over ${kind}`;
@@ -98,12 +98,12 @@ export class Programs {
    */
   async write(durationMs: number): Promise<Outcomes> {
     const { world } = this.#operator.site;
-    const dice = world.diceFor(`programs at ${world.nowMs}`);
+    const prng = world.prngFor(`programs at ${world.nowMs}`);
     const outcomes: Outcomes = { succeeded: 0, failures: [] };
     const pending: Promise<void>[] = [];
     for (const endMs = world.nowMs + durationMs; world.nowMs < endMs;) {
-      pending.push(this.#writeOnce(dice.pick(this.#writers)!, outcomes));
-      await world.sleep(dice.waitMs(PAUSE_MS));
+      pending.push(this.#writeOnce(prng.pick(this.#writers)!, outcomes));
+      await world.sleep(prng.waitMs(PAUSE_MS));
     }
     await Promise.all(pending);
     return outcomes;

@@ -34,13 +34,13 @@ export async function sendRequests(
   { machines, durationMs }: { readonly machines: readonly Machine[]; readonly durationMs: number },
 ): Promise<Outcomes> {
   const { world } = operator.site;
-  const dice = world.diceFor(`requests at ${world.nowMs}`);
+  const prng = world.prngFor(`requests at ${world.nowMs}`);
   const requests = machines.flatMap((machine) => requestsTo(operator, machine));
   const outcomes: Outcomes = { succeeded: 0, failures: [] };
   const pending: Promise<void>[] = [];
   const endMs = world.nowMs + durationMs;
   while (world.nowMs < endMs) {
-    const { what, send } = dice.pick(requests)!;
+    const { what, send } = prng.pick(requests)!;
     const sentMs = Math.round(world.nowMs);
     pending.push(
       orFailure(send()).then((result) => {
@@ -49,7 +49,7 @@ export async function sendRequests(
         } else outcomes.succeeded++;
       }),
     );
-    await world.sleep(dice.waitMs(PAUSE_MS));
+    await world.sleep(prng.waitMs(PAUSE_MS));
   }
   await Promise.all(pending);
   return outcomes;

@@ -148,10 +148,10 @@ async function liveSlowly(
   await programs.start(slowness.core);
   let isOver = false;
   world.spawn(async () => {
-    const dice = world.diceFor("steps");
+    const prng = world.prngFor("steps");
     while (!isOver) {
       world.spawn(() => load.act());
-      await world.sleep(dice.waitMs(STEP_MS));
+      await world.sleep(prng.waitMs(STEP_MS));
     }
   });
   const succeeded = await checkRequests(operator, { slowness, programs });

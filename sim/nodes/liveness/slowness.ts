@@ -62,17 +62,17 @@ export class Slowness {
    */
   constructor(site: VirtualCluster) {
     this.#site = site;
-    const dice = site.world.diceFor("core");
+    const prng = site.world.prngFor("core");
     const fates = FATES.filter((fate) => site.plan.faults.includes(fate));
-    const machines = dice.shuffled(site.members);
-    if (dice.chance(0.4)) {
+    const machines = prng.shuffled(site.members);
+    if (prng.chance(0.4)) {
       machines.sort((a, b) => Number(a === site.leader) - Number(b === site.leader));
     }
     this.core = fates.length === 0
       ? machines
       : machines.slice(0, Math.floor(machines.length / 2) + 1);
     for (const machine of machines.slice(this.core.length)) {
-      this.#fates.set(machine, dice.pick(fates)!);
+      this.#fates.set(machine, prng.pick(fates)!);
     }
   }
 
@@ -84,9 +84,9 @@ export class Slowness {
   /** Slows the machines down. */
   begin(): void {
     const { world, network, plan: { faults } } = this.#site;
-    const dice = world.diceFor("slowness");
+    const prng = world.prngFor("slowness");
     const upTo = (most: number) =>
-      dice.chance(0.5) ? dice.between(0.7 * most, most) : dice.logUniform(1, most);
+      prng.chance(0.5) ? prng.between(0.7 * most, most) : prng.logUniform(1, most);
     const syncMsMax = faults.includes("slow-disks") ? SYNC_MS_MAX : QUICK_SYNC_MS_MAX;
     const equalMs = faults.includes("equal-disks") ? upTo(syncMsMax) : null;
     for (const machine of this.#site.members) {
@@ -94,10 +94,10 @@ export class Slowness {
       const fate = this.#fates.get(machine);
       drive.syncMs = equalMs ?? upTo(syncMsMax);
       network.delaysMs.set(address, faults.includes("slow-links") ? upTo(DELAY_MS_MAX) : 0);
-      if (fate === "bad-disk") drive.syncMs = dice.logUniform(SYNC_MS_MAX, 13_000);
-      if (fate === "bad-link") network.delaysMs.set(address, dice.logUniform(DELAY_MS_MAX, 2_000));
-      if (fate === "hung-disk") drive[dice.pick(["syncMs", "extraMs"] as const)!] = Infinity;
-      if (fate === "dead-node") machine[dice.pick(["kill", "cutPower"] as const)!]();
+      if (fate === "bad-disk") drive.syncMs = prng.logUniform(SYNC_MS_MAX, 13_000);
+      if (fate === "bad-link") network.delaysMs.set(address, prng.logUniform(DELAY_MS_MAX, 2_000));
+      if (fate === "hung-disk") drive[prng.pick(["syncMs", "extraMs"] as const)!] = Infinity;
+      if (fate === "dead-node") machine[prng.pick(["kill", "cutPower"] as const)!]();
       const [syncMs, delayMs] = [drive.syncMs, network.delaysMs.get(address)!].map(Math.round);
       world.note(`slowness: ${name} ${fate ?? "core"}, sync ${syncMs} ms, link ${delayMs} ms`);
     }

@@ -90,7 +90,7 @@ export class Waiters {
     const program = this.#operator.programFor(Array.from(members, ({ url }) => url), REQUEST_MS);
     const process = new Process(world, program.process.address);
     process.mayDial = (to) => to === home.address;
-    const transport = program.dice.pick(["HTTP", "WebSocket"] as const);
+    const transport = program.prng.pick(["HTTP", "WebSocket"] as const);
     const kv = connect(connectOptionsOf({ ...program, process }, transport));
     return { home, process, kv, revision: 0, hasHeldLock: false };
   }

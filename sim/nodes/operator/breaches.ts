@@ -64,20 +64,20 @@ function breach({ site }: Job): void {
 }
 
 async function setBackOne(job: Job): Promise<void> {
-  const { site, operator, dice } = job;
-  const [victim, ...others] = dice.shuffled(site.members) as [Machine, ...Machine[]];
-  const lagging = others.splice(0, Math.floor(others.length / 2)).filter(() => dice.chance(0.9));
+  const { site, operator, prng } = job;
+  const [victim, ...others] = prng.shuffled(site.members) as [Machine, ...Machine[]];
+  const lagging = others.splice(0, Math.floor(others.length / 2)).filter(() => prng.chance(0.9));
   const volume = victim.copyVolume();
   for (const machine of lagging) await shutDown(job, machine);
   const keys = await writeAt(job, victim);
   await shutDown(job, victim);
-  for (const witness of others) if (dice.chance(0.85)) await shutDown(job, witness);
+  for (const witness of others) if (prng.chance(0.85)) await shutDown(job, witness);
   breach(job);
   victim.mount(volume);
   for (const machine of [victim, ...lagging]) machine.start();
   await job.pause(1_000, 4_000);
   // After two snapshots, a leader has no entries left to compare with those of a witness.
-  for (let rounds = dice.pick([0, 1, 3, 3])!; rounds > 0; rounds--) {
+  for (let rounds = prng.pick([0, 1, 3, 3])!; rounds > 0; rounds--) {
     keys.push(...await writeAt(job, victim));
     await Promise.all(
       [victim, ...lagging].map((machine) =>
@@ -89,14 +89,14 @@ async function setBackOne(job: Job): Promise<void> {
 }
 
 async function setBackAll(job: Job): Promise<void> {
-  const { site, operator, dice } = job;
+  const { site, operator, prng } = job;
   if (!site.plan.hasBackups) return;
   const members = [...site.members];
   const volumes = members.map((machine) => machine.copyVolume());
   // The logs may hold a few entries that no node has applied yet.
   const unapplied = members.map(({ run }) => run!.status!.lastIndex - run!.status!.appliedIndex);
   const revision = site.store.revision + Math.max(...unapplied);
-  await writeAt(job, dice.pick(members)!);
+  await writeAt(job, prng.pick(members)!);
   await job.pause(3_000, 7_000);
   for (const machine of members) await shutDown(job, machine);
   breach(job);
@@ -119,13 +119,13 @@ async function setBackAll(job: Job): Promise<void> {
 }
 
 async function hideClone(job: Job): Promise<void> {
-  const { site, operator, dice } = job;
-  const [original, ...others] = dice.shuffled(site.members) as [Machine, ...Machine[]];
+  const { site, operator, prng } = job;
+  const [original, ...others] = prng.shuffled(site.members) as [Machine, ...Machine[]];
   const clone = site.addMachine();
   clone.flags = original.flags;
   clone.mount(original.copyVolume());
   const allies = others.splice(0, Math.floor(others.length / 2));
-  const removed = dice.chance(0.6) ? allies[0] : undefined;
+  const removed = prng.chance(0.6) ? allies[0] : undefined;
   if (removed !== undefined) {
     await shutDown(job, removed);
     await remove(job, removed.nodeId!);
@@ -134,7 +134,7 @@ async function hideClone(job: Job): Promise<void> {
   breach(job);
   const hidden = cutBetween([clone], [original, ...others]);
   site.network.cuts.add(hidden);
-  const apart = cutBetween(allies.filter(() => dice.chance(0.8)), [original, ...others]);
+  const apart = cutBetween(allies.filter(() => prng.chance(0.8)), [original, ...others]);
   site.network.cuts.add(apart);
   for (const machine of [clone, ...allies]) machine.start();
   await job.pause(3_000, 8_000);

@@ -38,7 +38,7 @@ export const BULK_PROCEDURES: readonly Procedure[] = [
 
 /** Changes some keys, rolls them back and checks the result. It gives up at any failure. */
 async function rollBack(job: Job): Promise<void> {
-  const { operator, site: { world }, dice } = job;
+  const { operator, site: { world }, prng } = job;
   const prefix = prefixOf(job);
   const keys = ["a", "b", "c", "d"].map((name) => prefix + name);
   const revision = await operator.command(async (kv) => {
@@ -49,8 +49,8 @@ async function rollBack(job: Job): Promise<void> {
   if (revision instanceof Failure) return;
   await job.pause(10, 3_000);
   // The rollback would delete the first of these keys, and write the second.
-  const lock = dice.pick([`${prefix}lock`, keys[2]!])!;
-  const isLate = dice.chance(0.3);
+  const lock = prng.pick([`${prefix}lock`, keys[2]!])!;
+  const isLate = prng.chance(0.3);
   const outcome = await operator.command(async (kv) => {
     if (!isLate) await tryLock(kv, lock);
     const plan = await kv.planRollback({ prefix, to: revision });
@@ -94,7 +94,7 @@ const IMPORT_CONCURRENCY = 4;
 const IMPORTED_KEYS = 700;
 
 async function importFile(job: Job): Promise<void> {
-  const { operator, site: { world }, dice } = job;
+  const { operator, site: { world }, prng } = job;
   const prefix = prefixOf(job);
   const pairs = Array.from({ length: IMPORTED_KEYS }, (_, at) => ({
     pair: { key: prefix + `${at}`.padStart(3, "0"), value: rawJson(`${at}`), line: at + 1 },
@@ -114,7 +114,7 @@ async function importFile(job: Job): Promise<void> {
         after,
         writerOf: () => writer,
         signal: interrupt.signal,
-        onStored: () => dice.chance(0.3) && interrupt.abort(noResponse("Ctrl-C")),
+        onStored: () => prng.chance(0.3) && interrupt.abort(noResponse("Ctrl-C")),
       });
       skip = failure?.before ?? IMPORTED_KEYS;
       if (failure !== null) throw failure.error;

@@ -14,7 +14,7 @@
 
 import { StoredFiles } from "@raftkv/sim";
 import { DATA, type Machine } from "../site/machine.ts";
-import type { Dice } from "../world/dice.ts";
+import type { Prng } from "../world/prng.ts";
 import type { Job, Procedure } from "./operator.ts";
 import { giveUp, shutDown, startEmpty, untilVoter } from "./repair.ts";
 
@@ -28,8 +28,8 @@ export const DAMAGED_DISK: Procedure = {
     if (!machine?.past.ledger) return;
     machine.cutPower();
     machine.isDamaged = true;
-    const harm = job.dice.pick(HARMS)!;
-    const names = harm(machine, job.dice);
+    const harm = job.prng.pick(HARMS)!;
+    const names = harm(machine, job.prng);
     machine.past.ledger.wasDamaged ||= names.length > 0;
     job.note(`${machine.name}: ${harm.name} in ${names}`);
     const isRepairable = (harm === damageSnapshots && knowsPeers(machine)) || names.length === 0;
@@ -52,7 +52,7 @@ export const ROTTEN_SNAPSHOT: Procedure = {
   what: "at the end, the snapshot of the running leader is damaged, and a member needs it",
   share: 0.08,
   async run(job) {
-    const { site, operator, dice } = job;
+    const { site, operator, prng } = job;
     await job.until("a leader", () => site.leader !== undefined);
     const leader = site.leader!;
     const machine = job.take("lose", [...site.members].filter((each) => each !== leader));
@@ -65,7 +65,7 @@ export const ROTTEN_SNAPSHOT: Procedure = {
       await job.retry("a snapshot", () => operator.curl(leader).request("POST", "/v1/snapshot"));
     }
     leader.past.ledger!.wasDamaged = true;
-    rewrite(leader, namesOn(leader, ".bin").at(-1)!, (bytes) => flipped(bytes, dice));
+    rewrite(leader, namesOn(leader, ".bin").at(-1)!, (bytes) => flipped(bytes, prng));
     machine.expectedReport = "Check the disk of its sender";
     machine.start();
     await job.ready(machine);
@@ -109,47 +109,47 @@ async function startAndRepair(job: Job, machine: Machine): Promise<void> {
  * Flips bits in the files. It spares the last batch of the log, whose damage looks like a torn
  * write (storage/FORMAT.md).
  */
-function flipBits({ drive, past }: Machine, dice: Dice): string[] {
+function flipBits({ drive, past }: Machine, prng: Prng): string[] {
   const files = new StoredFiles(drive.files, DATA);
-  const flip = () => files.flipBit(dice.random, past.ledger!.provenBytes);
-  return Array.from({ length: dice.pick([1, 1, 4])! }, flip).flatMap((place) => place?.name ?? []);
+  const flip = () => files.flipBit(prng.random, past.ledger!.provenBytes);
+  return Array.from({ length: prng.pick([1, 1, 4])! }, flip).flatMap((place) => place?.name ?? []);
 }
 
-function blankSector(machine: Machine, dice: Dice): string[] {
-  const name = dice.pick(namesOn(machine, ".log"))!;
+function blankSector(machine: Machine, prng: Prng): string[] {
+  const name = prng.pick(namesOn(machine, ".log"))!;
   const sectors = Math.floor((machine.past.ledger!.provenBytes.get(name) ?? 0) / SECTOR_BYTES);
   if (sectors === 0) return [];
-  const start = Math.floor(dice.between(0, sectors)) * SECTOR_BYTES;
+  const start = Math.floor(prng.between(0, sectors)) * SECTOR_BYTES;
   rewrite(machine, name, (bytes) => bytes.fill(0, start, start + SECTOR_BYTES));
   return [name];
 }
 
-function damageSnapshots(machine: Machine, dice: Dice): string[] {
+function damageSnapshots(machine: Machine, prng: Prng): string[] {
   const names = namesOn(machine, ".bin");
-  for (const name of names) rewrite(machine, name, (bytes) => damaged(bytes, dice));
+  for (const name of names) rewrite(machine, name, (bytes) => damaged(bytes, prng));
   return names;
 }
 
-function damageRecord(machine: Machine, dice: Dice): string[] {
-  const name = dice.pick(namesOn(machine, "").filter((each) => !/\.(log|bin)$/.test(each)))!;
-  rewrite(machine, name, (bytes) => damaged(bytes, dice));
+function damageRecord(machine: Machine, prng: Prng): string[] {
+  const name = prng.pick(namesOn(machine, "").filter((each) => !/\.(log|bin)$/.test(each)))!;
+  rewrite(machine, name, (bytes) => damaged(bytes, prng));
   return [name];
 }
 
-function loseFile(machine: Machine, dice: Dice): string[] {
-  const name = dice.pick(namesOn(machine, ""))!;
+function loseFile(machine: Machine, prng: Prng): string[] {
+  const name = prng.pick(namesOn(machine, ""))!;
   machine.drive.files.removeFile(DATA, name);
   return [name];
 }
 
 /** Cuts the bytes short, or flips one bit. */
-function damaged(bytes: Uint8Array, dice: Dice): Uint8Array {
-  return dice.chance(0.3) ? bytes.subarray(0, dice.between(0, bytes.length)) : flipped(bytes, dice);
+function damaged(bytes: Uint8Array, prng: Prng): Uint8Array {
+  return prng.chance(0.3) ? bytes.subarray(0, prng.between(0, bytes.length)) : flipped(bytes, prng);
 }
 
-function flipped(bytes: Uint8Array, dice: Dice): Uint8Array {
-  const at = Math.floor(dice.between(0, bytes.length));
-  bytes[at]! ^= 1 << Math.floor(dice.between(0, 8));
+function flipped(bytes: Uint8Array, prng: Prng): Uint8Array {
+  const at = Math.floor(prng.between(0, bytes.length));
+  bytes[at]! ^= 1 << Math.floor(prng.between(0, 8));
   return bytes;
 }
 

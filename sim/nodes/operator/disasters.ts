@@ -97,7 +97,7 @@ async function startAnew(job: Job): Promise<number> {
   site.world.hit("an empty store passes the revision of a lost one's backups");
   // Without ids only a lower revision tells the stores apart, and no backup may have recorded one.
   const lacksIds = (site.plan.versionMax ?? Infinity) < STATE_VERSIONS.storeId;
-  if (job.dice.chance(0.5) || lacksIds) return 0;
+  if (job.prng.chance(0.5) || lacksIds) return 0;
   const name = basename(await advice() ?? "");
   const host = [...site.members].find(({ backups }) => backups.goodOf(lost.name).includes(name));
   if (host === undefined) return 0;
@@ -107,20 +107,20 @@ async function startAnew(job: Job): Promise<number> {
 }
 
 async function restore(job: Job): Promise<number> {
-  const { site, operator, dice } = job;
-  const scheduled = await chooseScheduled(job, dice.pick([...site.members])!);
+  const { site, operator, prng } = job;
+  const scheduled = await chooseScheduled(job, prng.pick([...site.members])!);
   site.world.hit(
     scheduled === null ? "a saved backup is restored" : "a scheduled backup is restored",
   );
-  const backup = scheduled ?? dice.pick(operator.backups) ?? await saveBackup(job);
+  const backup = scheduled ?? prng.pick(operator.backups) ?? await saveBackup(job);
   await restoreAll(job, backup);
   return backup.revision;
 }
 
 /** Starts all members empty, and returns their volumes one by one. A restore may follow. */
 async function forgetVolumes(job: Job): Promise<number> {
-  const { site, operator, dice } = job;
-  const members = dice.shuffled(site.members);
+  const { site, operator, prng } = job;
+  const members = prng.shuffled(site.members);
   const { recordsHistory } = site;
   for (const machine of members) await shutDown(job, machine);
   const volumes = new Map(members.map((machine) => [machine, machine.copyVolume()]));
@@ -154,5 +154,5 @@ async function forgetVolumes(job: Job): Promise<number> {
       `The store has all its data, and health advises to restore ${advised}`,
     );
   }
-  return dice.chance(0.5) ? await restore(job) : Infinity;
+  return prng.chance(0.5) ? await restore(job) : Infinity;
 }

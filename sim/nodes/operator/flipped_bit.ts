@@ -34,7 +34,7 @@ export const FLIPPED_BIT: Procedure = {
   share: 0.12,
   pausesMs: 2 * ROTATION_MS + FINDING_MS_MAX + FINDING_MS_MAX / 3,
   async run(job) {
-    const { site, operator, dice } = job;
+    const { site, operator, prng } = job;
     await job.retry("a write", () => operator.command((kv) => kv.put(KEY, 100)));
     for (const member of site.members) await job.ready(member);
     const victim = job.take("lose");
@@ -44,11 +44,11 @@ export const FLIPPED_BIT: Procedure = {
     if (site.begun.has("slow-cpu")) {
       await victim.run!.node!.api.admin.compareContents({ timeoutMs: FINDING_MS_MAX });
     }
-    const others = dice.shuffled(site.members).filter((member) => member !== victim);
+    const others = prng.shuffled(site.members).filter((member) => member !== victim);
     if (site.plan.hasBackups) await site.world.sleep(ROTATION_MS);
     const backups = others.map(({ backups }) => backups.goodOf(site.storeName));
     // Without these members, the victim belongs to a bare majority, which cannot outvote it.
-    const absent = dice.chance(0.4) ? others.slice(Math.floor(site.members.size / 2)) : [];
+    const absent = prng.chance(0.4) ? others.slice(Math.floor(site.members.size / 2)) : [];
     for (const member of absent) await shutDown(job, member);
 
     site.begun.add("flipped-bit");

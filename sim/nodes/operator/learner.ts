@@ -12,7 +12,7 @@ export const LOST_LEARNER: Procedure = {
   what: "at the end, a learner is added, loses its data, and is replaced",
   share: 0.12,
   async run(job) {
-    const { site, operator, dice } = job;
+    const { site, operator, prng } = job;
     const machine = site.addMachine();
     await job.retry("the addition of a learner", () =>
       operator.command(async (kv) => {
@@ -23,7 +23,7 @@ export const LOST_LEARNER: Procedure = {
       }));
     const former = await startEmpty(job, machine, {});
     loseData(job, machine);
-    if (dice.chance(0.5)) machine.address = site.newAddress();
+    if (prng.chance(0.5)) machine.address = site.newAddress();
     const successor = await startEmpty(job, machine, { replaces: former.id });
     const { members } = await job.members();
     if (successor.role !== "learner" || members.some(({ id }) => id === former.id)) {

@@ -27,11 +27,11 @@ export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
       "each member takes a snapshot and restarts, without --cluster-version-max in half of the cases",
     share: 0.6,
     async run(job) {
-      const { site, operator, dice } = job;
+      const { site, operator, prng } = job;
       const { "cluster-version-max": versionMax, ...upgraded } = site.flags;
-      if (dice.chance(0.5)) site.flags = upgraded;
-      for (const member of dice.shuffled(site.members)) {
-        if (dice.chance(0.7)) {
+      if (prng.chance(0.5)) site.flags = upgraded;
+      for (const member of prng.shuffled(site.members)) {
+        if (prng.chance(0.7)) {
           await orFailure(operator.curl(member).request("POST", "/v1/snapshot"));
         }
         await site.untilReleased();
@@ -51,8 +51,8 @@ export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
     name: "move-leader",
     what: "the leadership is transferred",
     share: 0.4,
-    async run({ site, operator, dice }) {
-      const { nodeId } = dice.pick([...site.members])!;
+    async run({ site, operator, prng }) {
+      const { nodeId } = prng.pick([...site.members])!;
       await operator.command((kv) => kv.moveLeader(nodeId ?? undefined));
     },
   },
@@ -67,10 +67,10 @@ export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
     what: "the store fills up; a member may come back with too little memory",
     share: 0.15,
     async run(job) {
-      const { operator, site, dice } = job;
+      const { operator, site, prng } = job;
       if (operator.hasBallast) return;
       operator.hasBallast = true;
-      if (dice.chance(0.5)) await addSmallHost(job);
+      if (prng.chance(0.5)) await addSmallHost(job);
       await fill(job, Infinity);
       await job.pause(100, 3_000);
       await deleteBallast(job);

@@ -44,9 +44,9 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
     async run(job) {
       const machine = job.take("lose");
       if (machine === undefined) return;
-      const former = job.dice.chance(0.2) ? keepDisk(job, machine) : null;
+      const former = job.prng.chance(0.2) ? keepDisk(job, machine) : null;
       await startEmpty(job, machine);
-      if (job.site.plan.heals && job.dice.chance(0.2)) {
+      if (job.site.plan.heals && job.prng.chance(0.2)) {
         await job.pause(10, 2_000);
         await startEmpty(job, machine);
       }
@@ -96,7 +96,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
     share: 0.4,
     async run(job) {
       const { site } = job;
-      const machine = site.members.size > 3 || job.dice.chance(0.2)
+      const machine = site.members.size > 3 || job.prng.chance(0.2)
         ? job.take("remove")
         : undefined;
       if (machine === undefined) return;
@@ -152,12 +152,12 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
     async run(job) {
       // The member with the largest id dials nobody, so no peer can refuse its clone.
       const byId = [...job.site.members].sort((a, b) => `${a.nodeId}` < `${b.nodeId}` ? -1 : 1);
-      const original = job.take("restart", job.dice.chance(0.5) ? byId.slice(-1) : byId);
+      const original = job.take("restart", job.prng.chance(0.5) ? byId.slice(-1) : byId);
       if (original === undefined) return;
       const clone = job.site.addMachine();
       clone.flags = original.flags;
       // An empty copy that joins is simply a new member.
-      if (clone.flags["join"] === undefined && job.dice.chance(0.6)) {
+      if (clone.flags["join"] === undefined && job.prng.chance(0.6)) {
         await runEmptyClone(job, clone);
       } else await runCloneWithData(job, { original, clone });
       await job.site.untilReleased();
@@ -175,7 +175,7 @@ export async function grow(job: Job): Promise<void> {
 /** Replaces a member by a new machine. */
 export async function replace(job: Job, old: Machine): Promise<void> {
   dismiss(job, old);
-  if (job.dice.chance(0.25)) {
+  if (job.prng.chance(0.25)) {
     old.isEnabled = false;
     old.cutPower();
   }
@@ -241,7 +241,7 @@ function dismiss(job: Job, machine: Machine): void {
 async function retireAfterExit(job: Job, machine: Machine): Promise<void> {
   const { site } = job;
   await site.untilReleased();
-  if (machine.isEnabled || job.dice.chance(0.5)) {
+  if (machine.isEnabled || job.prng.chance(0.5)) {
     machine.start();
     while (!await site.world.until(() => machine.hasFailed, EXIT_PATIENCE_MS)) {
       job.waitsFor = `the exit of ${machine.name}`;
@@ -276,7 +276,7 @@ async function runEmptyClone(job: Job, clone: Machine): Promise<void> {
     () => !!clone.run?.waitsFor || !!clone.run?.node || clone.hasFailed,
   );
   if (clone.run?.waitsFor) site.world.hit("an empty clone waits");
-  if (clone.isStray) await checkMajority(job.operator, job.dice);
+  if (clone.isStray) await checkMajority(job.operator, job.prng);
 }
 
 /**
@@ -303,7 +303,7 @@ async function runCloneWithData(
     clone.expectedErrors = ["RunsTwiceError"];
     // A hidden clone cannot reach its original. No clone is hidden during a removal: the removed
     // member hears neither, and would form a majority with the clone.
-    const isHidden = job.dice.chance(0.6) && !isRemoving(job);
+    const isHidden = job.prng.chance(0.6) && !isRemoving(job);
     const firewall: Cut = (from, to) => from === clone.address && to === original.address;
     if (isHidden) site.network.cuts.add(firewall);
     clone.start();

@@ -49,7 +49,7 @@ export const MISTAKES: readonly Procedure[] = [
     what: "one member restores a backup, while the others serve",
     share: 0.3,
     async run(job) {
-      const { site, dice } = job;
+      const { site, prng } = job;
       const backup = await saveBackup(job);
       await site.untilReleased();
       const isFounded = () => ![...site.members].some(isEmptyFounder);
@@ -58,7 +58,7 @@ export const MISTAKES: readonly Procedure[] = [
       if (machine === undefined) return;
       await shutDown(job, machine);
       const id = machine.nodeId!.split(".")[0]!;
-      if (dice.chance(0.6)) machine.flags = { id, cluster: `${id}=${machine.url}` };
+      if (prng.chance(0.6)) machine.flags = { id, cluster: `${id}=${machine.url}` };
       loseData(job, machine);
       const isRestored = await maybeRestore(machine, backup);
       machine.hasOldSettings = !isRestored && !site.plan.heals;
@@ -78,13 +78,13 @@ export const MISTAKES: readonly Procedure[] = [
     what: "the first node of a grown cluster starts empty, with settings that name no other",
     share: 0.8,
     async run(job) {
-      const { site, dice } = job;
+      const { site, prng } = job;
       const founders = [...site.members].filter(({ url, flags }) =>
         url === site.store.soleFounderUrl && flags["cluster"] === `n1=${url}`
       );
       const founder = job.take("lose", founders);
       if (founder === undefined) return;
-      if (site.plan.heals && dice.chance(0.3)) await checkHealing(job, founder);
+      if (site.plan.heals && prng.chance(0.3)) await checkHealing(job, founder);
       else await startUnheard(job, founder);
       await untilVoter(job, founder);
     },
@@ -100,7 +100,7 @@ function startWithOldSettings(job: Job, machine: Machine): void {
 /** Leaves a node alone for a while. The others must serve beside it. */
 async function overlook(job: Job, machine: Machine): Promise<void> {
   await job.pause(300, 8_000);
-  if (machine.isStray && machine.run !== null) await checkMajority(job.operator, job.dice);
+  if (machine.isStray && machine.run !== null) await checkMajority(job.operator, job.prng);
   await job.site.untilReleased();
 }
 
@@ -156,7 +156,7 @@ async function checkHealing(job: Job, founder: Machine): Promise<void> {
 
 /** Empties a founder whose firewall opens to the other nodes only after it has founded a store. */
 async function startUnheard(job: Job, founder: Machine): Promise<void> {
-  const { site, operator, dice } = job;
+  const { site, operator, prng } = job;
   const others = [...site.machines].filter((each) => each !== founder).map(({ address }) =>
     address
   );
@@ -171,12 +171,12 @@ async function startUnheard(job: Job, founder: Machine): Promise<void> {
     await checkTwoStoresNamed(operator, [...operator.trusted, founder]);
     await checkNewClient(operator, [...operator.trusted, founder]);
     site.network.cuts.delete(firewall);
-    if (dice.chance(0.5)) {
+    if (prng.chance(0.5)) {
       await checkYielding(operator, { stray: founder, majority: operator.trusted });
     }
   });
   site.network.cuts.delete(firewall);
-  if (dice.chance(0.5)) await checkMajority(operator, dice);
+  if (prng.chance(0.5)) await checkMajority(operator, prng);
 }
 
 /** Whether a founder has not received its first entries. It then looks like an emptied one. */

@@ -13,7 +13,7 @@ import { Failure, type Program } from "../clients/store_client.ts";
 import type { Happening } from "../plan.ts";
 import type { Machine } from "../site/machine.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
-import type { Dice } from "../world/dice.ts";
+import type { Prng } from "../world/prng.ts";
 import { HttpClient } from "../world/fetch.ts";
 import { Process } from "../world/process.ts";
 
@@ -48,7 +48,7 @@ export class Operator {
   readonly inRepair = new Set<Machine>();
   readonly #process: Process;
   readonly #commands: Process;
-  readonly #dice: Dice;
+  readonly #prng: Prng;
   #count = 0;
 
   constructor(site: VirtualCluster) {
@@ -56,7 +56,7 @@ export class Operator {
     this.#process = new Process(site.world, "10.2.0.1");
     this.#commands = new Process(site.world, this.#process.address);
     this.#commands.mayDial = (to) => this.trusted.some(({ address }) => address === to);
-    this.#dice = site.world.diceFor("operator");
+    this.#prng = site.world.prngFor("operator");
   }
 
   /** The members that are not in repair. */
@@ -78,7 +78,7 @@ export class Operator {
   /** Returns the options of a client in the operator's shell, with these endpoints. */
   programFor(endpoints: readonly string[], timeoutMs = COMMAND_MS): Program {
     const { network, application: { token } } = this.site;
-    return { network, token, process: this.#process, dice: this.#dice, endpoints, timeoutMs };
+    return { network, token, process: this.#process, prng: this.#prng, endpoints, timeoutMs };
   }
 
   /** Returns a client that talks to one machine. */
@@ -120,7 +120,7 @@ export class Job {
   readonly name: string;
   readonly operator: Operator;
   readonly site: VirtualCluster;
-  readonly dice: Dice;
+  readonly prng: Prng;
   /** The machines that no other job may touch. */
   readonly machines = new Map<Machine, Purpose>();
   /** The reason for its current or last wait. */
@@ -130,7 +130,7 @@ export class Job {
     this.operator = operator;
     this.site = operator.site;
     this.name = name;
-    this.dice = operator.site.world.diceFor(name);
+    this.prng = operator.site.world.prngFor(name);
   }
 
   /** Adds a line to the trace. */
@@ -148,7 +148,7 @@ export class Job {
     const purposes = [purpose, ...[...members].map((member) => taken.get(member))];
     const count = (wanted: Purpose) => purposes.filter((each) => each === wanted).length;
     if (2 * count("lose") >= members.size - count("remove")) return undefined;
-    const machine = this.dice.pick(
+    const machine = this.prng.pick(
       [...among].filter((each) => members.has(each) && !taken.has(each)),
     );
     if (machine !== undefined) this.machines.set(machine, purpose);
@@ -164,7 +164,7 @@ export class Job {
 
   /** Waits for a random time, and then until nobody holds the cluster. */
   async pause(leastMs: number, mostMs: number): Promise<void> {
-    await this.site.world.sleep(this.dice.logUniform(leastMs, mostMs));
+    await this.site.world.sleep(this.prng.logUniform(leastMs, mostMs));
     await this.site.untilReleased();
   }
 

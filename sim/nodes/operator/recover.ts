@@ -40,15 +40,15 @@ interface Remains {
 
 /** Lets all members but one lose their data, and recovers. Returns the last revision that is kept. */
 export async function recover(job: Job): Promise<number> {
-  const { site, dice } = job;
-  const [survivor, ...lost] = dice.shuffled(site.members) as [Machine, ...Machine[]];
+  const { site, prng } = job;
+  const [survivor, ...lost] = prng.shuffled(site.members) as [Machine, ...Machine[]];
   for (const machine of lost) {
     loseData(job, machine);
     machine.hasOldSettings = true;
   }
-  if (dice.chance(0.5)) await saveStaleBackup(job, survivor);
+  if (prng.chance(0.5)) await saveStaleBackup(job, survivor);
   // A second store can arise only without healing. Few runs lack it, so most of those try this.
-  if (dice.chance(site.plan.heals ? 0.5 : 0.9)) await startWhileAway(job, { survivor, lost });
+  if (prng.chance(site.plan.heals ? 0.5 : 0.9)) await startWhileAway(job, { survivor, lost });
   await site.holdRunning(() => checkNoSecondStore(job, { survivor, lost }));
   await shutDown(job, survivor);
   const member = { id: survivor.nodeId!, url: survivor.url };
@@ -63,11 +63,11 @@ export async function recover(job: Job): Promise<number> {
 
 /** Does what `raftkv recover --force-new-cluster` does. Returns the state, and the last revision kept. */
 export async function recoverOn(
-  { site, dice }: Job,
+  { site, prng }: Job,
   { drive, ...member }: Member & { readonly drive: Drive },
 ): Promise<{ readonly state: KvStateMachine; readonly revision: number }> {
   const nowMs = Math.floor(WALL_AT_START_MS + site.world.nowMs);
-  const clusterId = dice.bytes(16).toHex();
+  const clusterId = prng.bytes(16).toHex();
   drive.mend();
   let kept;
   await recoverAsNewCluster(DATA, {
@@ -153,6 +153,6 @@ async function checkNoSecondStore(job: Job, remains: Remains): Promise<void> {
       if (result instanceof Failure) return;
       world.fail("secondStore", `${machine.name} is empty, and serves ${JSON.stringify(result)}`);
     }));
-    await world.sleep(job.dice.logUniform(100, 500));
+    await world.sleep(job.prng.logUniform(100, 500));
   }
 }

@@ -39,7 +39,7 @@ export async function startEmpty(job: Job, machine: Machine, flags: Flags = {}):
   loseData(job, machine);
   await job.pause(10, 3_000);
   if (!job.site.plan.heals) {
-    machine.hasOldSettings = job.dice.chance(0.5);
+    machine.hasOldSettings = job.prng.chance(0.5);
     if (!machine.hasOldSettings) machine.flags = { ...joinFlags(job, machine), replaces: nodeId! };
   }
   machine.flags = { ...machine.flags, ...flags };
@@ -47,9 +47,9 @@ export async function startEmpty(job: Job, machine: Machine, flags: Flags = {}):
 }
 
 /** Returns the settings with which a machine joins through the other members, or through one. */
-export function joinFlags({ site, dice }: Job, machine: Machine): Flags {
-  const urls = otherUrls(dice.shuffled(site.members), machine);
-  return { join: urls.slice(0, dice.chance(0.2) ? 1 : undefined).join() };
+export function joinFlags({ site, prng }: Job, machine: Machine): Flags {
+  const urls = otherUrls(prng.shuffled(site.members), machine);
+  return { join: urls.slice(0, prng.chance(0.2) ? 1 : undefined).join() };
 }
 
 /**
@@ -61,8 +61,8 @@ export async function untilVoter(
   machine: Machine,
   hasReason = () => false,
 ): Promise<void> {
-  const { site: { world, store }, operator, dice } = job;
-  const patienceMs = dice.logUniform(2_000, 8_000);
+  const { site: { world, store }, operator, prng } = job;
+  const patienceMs = prng.logUniform(2_000, 8_000);
   let dueMs = world.nowMs + patienceMs;
   while (!hasReason()) {
     await job.pause(100, 600);
@@ -165,8 +165,8 @@ export function urlsInSettingsOf({ flags: { id, cluster, join } }: Machine): str
   return join?.split(",") ?? listed.filter(([name]) => name !== id).map(([, url]) => url!);
 }
 
-function trustedFlags({ operator, dice }: Job, machine: Machine): Flags {
-  return { join: otherUrls(dice.shuffled(operator.trusted), machine).join() };
+function trustedFlags({ operator, prng }: Job, machine: Machine): Flags {
+  return { join: otherUrls(prng.shuffled(operator.trusted), machine).join() };
 }
 
 function otherUrls(machines: readonly Machine[], own: Machine): string[] {

@@ -74,8 +74,8 @@ export async function maybeRestore({ flags, drive }: Machine, { bytes }: Backup)
 
 /** Replaces the store by a backup, on all members. */
 export async function restoreAll(job: Job, backup: Backup): Promise<void> {
-  const { site, dice } = job;
-  if (dice.chance(0.5) && await maybeRestoreWithOldSettings(job, backup)) return;
+  const { site, prng } = job;
+  if (prng.chance(0.5) && await maybeRestoreWithOldSettings(job, backup)) return;
   await emptyAll(job, backup);
   site.store = site.found();
   await restoreAndStart(job, backup);
@@ -115,13 +115,13 @@ async function emptyAll(job: Job, { revision }: Backup): Promise<void> {
 }
 
 async function restoreAndStart(job: Job, backup: Backup): Promise<void> {
-  const { site, operator, dice } = job;
+  const { site, operator, prng } = job;
   for (const machine of site.members) {
     if (await maybeRestore(machine, backup)) continue;
     machine.hasOldSettings = true;
     operator.inRepair.add(machine);
   }
-  for (const machine of dice.shuffled(site.members)) {
+  for (const machine of prng.shuffled(site.members)) {
     machine.start();
     await job.pause(1, 1_500);
   }

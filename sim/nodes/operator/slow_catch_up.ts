@@ -49,13 +49,13 @@ export const SLOW_CATCH_UP: Procedure = {
   what: "at the end, a member that has missed megabytes catches up at 1 Mbit/s",
   share: 0.1,
   async run(job) {
-    const { site, dice } = job;
-    const textBytes = dice.pick([30_000, 300_000, TEXT_BYTES_MAX])!;
+    const { site, prng } = job;
+    const textBytes = prng.pick([30_000, 300_000, TEXT_BYTES_MAX])!;
     await catchUpSlowly(job, {
-      count: Math.ceil(dice.between(2_000_000, 3_000_000) / textBytes),
+      count: Math.ceil(prng.between(2_000_000, 3_000_000) / textBytes),
       textBytes,
-      form: dice.pick(["entries", "snapshot"] as const)!,
-      member: site.members.size < 3 ? "new" : dice.pick(["spare", "needed", "new"] as const)!,
+      form: prng.pick(["entries", "snapshot"] as const)!,
+      member: site.members.size < 3 ? "new" : prng.pick(["spare", "needed", "new"] as const)!,
     });
     site.world.hit("a member catches up over a slow link");
   },
@@ -63,10 +63,10 @@ export const SLOW_CATCH_UP: Procedure = {
 
 /** Lets a member fall behind and catch up, and checks that. Returns the bytes that it was sent. */
 export async function catchUpSlowly(job: Job, backlog: Backlog): Promise<number> {
-  const { site, operator, dice } = job;
+  const { site, operator, prng } = job;
   await restartWithRoom(job, backlog);
   const leader = site.leader!;
-  const followers = dice.shuffled(site.members).filter((each) => each !== leader);
+  const followers = prng.shuffled(site.members).filter((each) => each !== leader);
   const member = backlog.member === "new" ? prepareJoin(job) : followers.pop()!;
   await shutDown(job, member);
   const text = "x".repeat(backlog.textBytes);
@@ -108,7 +108,7 @@ async function restartWithRoom(job: Job, { form }: Backlog): Promise<void> {
     "quota-bytes": `${64 * 2 ** 20}`,
     "snapshot-log-bytes-min": `${form === "entries" ? 32 * 2 ** 20 : 100_000}`,
   };
-  for (const member of job.dice.shuffled(site.members)) {
+  for (const member of job.prng.shuffled(site.members)) {
     await shutDown(job, member);
     member.start();
     await job.ready(member);

@@ -26,8 +26,8 @@ export const SLOW_READERS: Procedure = {
   what: "at the end, clients read long responses slowly while another reads and writes their key",
   share: 0.05,
   async run(job) {
-    const { site, operator, dice } = job;
-    const member = dice.pick([...site.members])!;
+    const { site, operator, prng } = job;
+    const member = prng.pick([...site.members])!;
     const curl = operator.curl(member);
     await job.retry("a large write", () => curl.put(KEY, VALUE));
     const bodies: ReadableStream<Uint8Array>[] = [];
@@ -59,14 +59,14 @@ async function begin(
  * Reads a body late and with pauses, and checks that it holds the value from before the overwrite.
  */
 async function finish(
-  { site: { world }, dice }: Job,
+  { site: { world }, prng }: Job,
   body: ReadableStream<Uint8Array>,
 ): Promise<void> {
-  await world.sleep(dice.logUniform(100, 10_000));
+  await world.sleep(prng.logUniform(100, 10_000));
   let text = "";
   for await (const piece of body) {
     text += new TextDecoder().decode(piece);
-    await world.sleep(dice.logUniform(1, 100));
+    await world.sleep(prng.logUniform(1, 100));
   }
   const count = text.split(`"${btoa(VALUE)}"`).length - 1;
   if (count !== COPIES) {

@@ -37,7 +37,7 @@ export const SMALLER_HOSTS: Procedure = {
         () => operator.command((kv) => kv.put(`big/${count}`, VALUE)),
       );
     }
-    for (const member of job.dice.shuffled(site.members)) {
+    for (const member of job.prng.shuffled(site.members)) {
       member.memoryBytes = SMALL_MEMORY_BYTES;
       await restart(job, member);
       await checkWrite(job, member);
@@ -52,13 +52,13 @@ export const SMALLER_HOSTS: Procedure = {
           noResponse("No finding names a host")
         ),
     );
-    await checkWrite(job, job.dice.pick([...site.members])!);
+    await checkWrite(job, job.prng.pick([...site.members])!);
     site.world.hit("a store outgrows the memory of its hosts, and takes writes");
   },
 };
 
 async function restart(job: Job, member: Machine): Promise<void> {
-  if (job.dice.chance(0.5)) await shutDown(job, member);
+  if (job.prng.chance(0.5)) await shutDown(job, member);
   else member.cutPower();
   member.start();
   await job.ready(member);

@@ -31,7 +31,7 @@ import type { NodeRun } from "../site/node_run.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import type { Load } from "../storm.ts";
 import { UNAVAILABLE } from "../workloads/checkers/failures.ts";
-import type { Dice } from "../world/dice.ts";
+import type { Prng } from "../world/prng.ts";
 import { type Books, feeOf, type Receipt, receiptsOf } from "./bank.ts";
 import type { BankProgram } from "./bank_program.ts";
 
@@ -59,7 +59,7 @@ export class Payments implements Load {
   readonly #site: VirtualCluster;
   readonly #program: BankProgram;
   readonly #name: string;
-  readonly #dice: Dice;
+  readonly #prng: Prng;
   readonly #attempts = new Map<string, Attempt>();
   #lastAcknowledged: string | null = null;
   #isRacing = false;
@@ -68,14 +68,14 @@ export class Payments implements Load {
     this.#site = site;
     this.#program = program;
     this.#name = name;
-    this.#dice = site.world.diceFor(`${name} payments`);
+    this.#prng = site.world.prngFor(`${name} payments`);
   }
 
   async act(): Promise<void> {
     if (this.#isVersionDue() && !this.#isRacing) return await this.#raceVersion();
-    const machine = this.#dice.pick([...this.#site.members].filter(({ isStray }) => !isStray));
+    const machine = this.#prng.pick([...this.#site.members].filter(({ isStray }) => !isStray));
     if (machine === undefined) return;
-    await (this.hasRefunds || this.#dice.chance(0.75) ? this.#pay(machine) : this.#query(machine));
+    await (this.hasRefunds || this.#prng.chance(0.75) ? this.#pay(machine) : this.#query(machine));
   }
 
   endWatches(): void {}
@@ -136,7 +136,7 @@ export class Payments implements Load {
 
   async #pay(machine: Machine): Promise<void> {
     const id = `${this.#name} ${this.#attempts.size + 1}`;
-    const amount = Math.ceil(this.#dice.between(this.hasRefunds ? -10 : 0, 100));
+    const amount = Math.ceil(this.#prng.between(this.hasRefunds ? -10 : 0, 100));
     const attempt: Attempt = { amount, end: "unknown" };
     this.#attempts.set(id, attempt);
     const process = this.#program.processOf(machine);

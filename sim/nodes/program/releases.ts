@@ -49,7 +49,7 @@ export const RELEASE_PROCEDURES: readonly ReleaseProcedure[] = [
 
 /** Installs the next release on every machine, and restarts each. */
 async function upgrade(job: Job, program: BankProgram): Promise<void> {
-  const { site, dice } = job;
+  const { site, prng } = job;
   const release = ++program.release;
   for (;;) {
     await site.untilReleased();
@@ -63,7 +63,7 @@ async function upgrade(job: Job, program: BankProgram): Promise<void> {
       await job.pause(100, 500);
       continue;
     }
-    if (dice.chance(0.8)) await shutDown(job, machine);
+    if (prng.chance(0.8)) await shutDown(job, machine);
     else machine.kill();
     program.installed.set(machine, release);
     await job.pause(10, 1_500);

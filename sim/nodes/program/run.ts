@@ -62,7 +62,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   const plan = planOf(seed, options);
   const world = new World(seed);
   world.trace.onLine = options.onLine ?? null;
-  const program = new BankProgram(world, world.diceFor("release").pick([1, 1, 1, 2])!);
+  const program = new BankProgram(world, world.prngFor("release").pick([1, 1, 1, 2])!);
   const run = new Run(new VirtualCluster(world, plan, program), program);
   await world.run(() => run.carryOut());
   return reportOf(world, { seed, plan, answered: run.answered });

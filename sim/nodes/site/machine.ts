@@ -33,7 +33,7 @@ import type { LoopParts, StoreNode } from "@raftkv/server/internal";
 import { CorruptLogError } from "@raftkv/storage";
 import { BackupShelf } from "../checks/backup_shelf.ts";
 import type { Plan } from "../plan.ts";
-import type { Dice } from "../world/dice.ts";
+import type { Prng } from "../world/prng.ts";
 import { Drive, type FileCopy, IO_ERROR } from "../world/drive.ts";
 import { HardwareClock } from "../world/hardware_clock.ts";
 import type { Network } from "../world/network.ts";
@@ -130,14 +130,14 @@ export class Machine {
    */
   #restart: Process | null = null;
   readonly #site: Surroundings;
-  readonly #dice: Dice;
+  readonly #prng: Prng;
 
   constructor(site: Surroundings, name: string, address: string) {
     this.#site = site;
     this.name = name;
     this.address = address;
-    this.#dice = site.world.diceFor(name);
-    this.drive = new Drive(site.world.diceFor(`disk of ${name}`), site.plan.syncMs);
+    this.#prng = site.world.prngFor(name);
+    this.drive = new Drive(site.world.prngFor(`disk of ${name}`), site.plan.syncMs);
     const store = () => this.isStray ? null : site.storeName;
     this.backups = new BackupShelf(site.world, { name, drive: this.drive, store });
   }
@@ -171,13 +171,13 @@ export class Machine {
     this.hasFailed = false;
     this.#restart = null;
     const process = new Process(world, this.address);
-    const errorMs = this.#dice.between(-CLOCK_ERROR_MS_MAX, CLOCK_ERROR_MS_MAX);
+    const errorMs = this.#prng.between(-CLOCK_ERROR_MS_MAX, CLOCK_ERROR_MS_MAX);
     const run: NodeRun = new NodeRun({
       process,
       host: virtualHost(process, {
         network,
         drive: this.drive,
-        dice: this.#dice,
+        prng: this.#prng,
         clock: this.clock.mount(process, errorMs),
         memoryBytes: this.memoryBytes,
       }),

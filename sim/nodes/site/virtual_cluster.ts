@@ -15,7 +15,7 @@ import { BACKUP_FLAGS } from "../checks/backup_shelf.ts";
 import { DiskLedger } from "../checks/disk_ledger.ts";
 import { ObservedNode } from "../checks/observed_node.ts";
 import type { Plan } from "../plan.ts";
-import type { Dice } from "../world/dice.ts";
+import type { Prng } from "../world/prng.ts";
 import { Network } from "../world/network.ts";
 import type { Process } from "../world/process.ts";
 import type { World } from "../world/world.ts";
@@ -58,7 +58,7 @@ export class VirtualCluster {
   onStateMachine: (run: NodeRun, state: LoopParts["machine"]) => void = () => {};
   /** All processes that have run as strays. */
   readonly #strays = new Set<NodeRun>();
-  readonly #dice: Dice;
+  readonly #prng: Prng;
   #machineCount = 0;
   #addresses = 0;
   #isHeld = false;
@@ -70,7 +70,7 @@ export class VirtualCluster {
     this.application = application;
     this.world = world;
     this.plan = plan;
-    this.#dice = world.diceFor("addresses");
+    this.#prng = world.prngFor("addresses");
     this.network = new Network(world, plan.latencyMs);
     this.flags = sharedFlags(plan);
     for (let count = 0; count < plan.founders; count++) this.members.add(this.addMachine());
@@ -136,7 +136,7 @@ export class VirtualCluster {
 
   /** Returns an IP address that no machine is using. It often reuses that of an earlier machine. */
   newAddress(): string {
-    if (this.freeAddresses.length > 0 && this.#dice.chance(0.6)) {
+    if (this.freeAddresses.length > 0 && this.#prng.chance(0.6)) {
       this.world.hit("an address is used again");
       return this.freeAddresses.pop()!;
     }

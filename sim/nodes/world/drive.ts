@@ -7,7 +7,7 @@ import type { Disk, FileReader, FileWriter } from "@raftkv/server/internal";
 import { type DiskWait, virtualVfs } from "@raftkv/sim/internal";
 import type { Directory, File, Vfs } from "@raftkv/storage";
 import { type DiskOperation, MemoryVfs } from "@raftkv/storage/memory";
-import type { Dice } from "./dice.ts";
+import type { Prng } from "./prng.ts";
 import type { Process } from "./process.ts";
 
 /** The message of an injected I/O error. */
@@ -34,11 +34,11 @@ export class Drive {
   onNamed: (path: string) => void = () => {};
   /** Called when a node has removed a file outside its data directory. */
   onRemoved: (path: string) => void = () => {};
-  readonly #dice: Dice;
+  readonly #prng: Prng;
   readonly #modifiedMs = new Map<string, number>();
 
-  constructor(dice: Dice, syncMs: number) {
-    this.#dice = dice;
+  constructor(prng: Prng, syncMs: number) {
+    this.#prng = prng;
     this.syncMs = syncMs;
     this.files.capacityBytes = CAPACITY_BYTES;
     this.files.beforeOperation = ({ kind }) => {
@@ -64,7 +64,7 @@ export class Drive {
   mount(process: Process): Disk {
     const wait: DiskWait = async (kind) => {
       while (kind === "sync" && this.syncMs === Infinity) await process.wait(HANG_POLL_MS);
-      const usualMs = this.#dice.between(0.5, 1.5) * (kind === "sync" ? this.syncMs : CACHED_MS);
+      const usualMs = this.#prng.between(0.5, 1.5) * (kind === "sync" ? this.syncMs : CACHED_MS);
       while (this.extraMs === Infinity) await process.wait(HANG_POLL_MS);
       await process.wait(usualMs + this.extraMs);
       if (kind === "read") this.#maybeFail(kind);
@@ -81,7 +81,7 @@ export class Drive {
 
   /** Simulates a power cut: writes that were not synced may be lost or torn. */
   cutPower(): void {
-    this.files.crash(this.#dice.random);
+    this.files.crash(this.#prng.random);
   }
 
   /** Deletes all files of a directory. */

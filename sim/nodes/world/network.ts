@@ -3,7 +3,7 @@
 // `socket.ts` carries the bytes of an open connection.
 
 import { Bottleneck } from "./bottleneck.ts";
-import type { Dice } from "./dice.ts";
+import type { Prng } from "./prng.ts";
 import type { Process, Resource } from "./process.ts";
 import { RETRANSMIT_MS_MAX, type Route, Socket } from "./socket.ts";
 import type { World } from "./world.ts";
@@ -74,7 +74,7 @@ export class Network {
   /** The time for which a machine waits for DNS before each connection, by its address. */
   readonly lookupsMs = new Map<string, number>();
   readonly #world: World;
-  readonly #dice: Dice;
+  readonly #prng: Prng;
   readonly #latencyMs: number;
   readonly #ports = new Map<string, Port>();
   /** The slow links, by the address of their machine. */
@@ -84,7 +84,7 @@ export class Network {
   /** @param latencyMs The mean one-way delay of a packet. */
   constructor(world: World, latencyMs: number) {
     this.#world = world;
-    this.#dice = world.diceFor("network");
+    this.#prng = world.prngFor("network");
     this.#latencyMs = latencyMs;
   }
 
@@ -157,15 +157,15 @@ export class Network {
   }
 
   #routeOf(from: string, to: string): Route {
-    const dice = this.#dice;
+    const prng = this.#prng;
     return {
       isOpen: () => this.reaches(from, to),
       bottleneck: () => this.#slowLinks.get(to)?.down ?? this.#slowLinks.get(from)?.up,
       latencyMs: () =>
-        this.#latencyMs * dice.between(0.5, 1.5) + dice.between(0, this.extraMsMax) +
+        this.#latencyMs * prng.between(0.5, 1.5) + prng.between(0, this.extraMsMax) +
         (this.delaysMs.get(from) ?? 0) + (this.delaysMs.get(to) ?? 0),
       packetBytes: (sizeBytes) =>
-        dice.chance(SPLIT_SHARE) ? Math.ceil(dice.between(0.01, 1) * sizeBytes) : sizeBytes,
+        prng.chance(SPLIT_SHARE) ? Math.ceil(prng.between(0.01, 1) * sizeBytes) : sizeBytes,
     };
   }
 }

@@ -4,7 +4,7 @@
 
 import { type Clock, type Host, PortTakenError, Scheduler } from "@raftkv/server/internal";
 import { peerSocketOfWs } from "@raftkv/transport/internal";
-import type { Dice } from "./dice.ts";
+import type { Prng } from "./prng.ts";
 import type { Drive } from "./drive.ts";
 import { HttpClient } from "./fetch.ts";
 import type { Network } from "./network.ts";
@@ -15,7 +15,7 @@ import { VirtualWebSocket } from "./web_socket.ts";
 export interface Hardware {
   readonly network: Network;
   readonly drive: Drive;
-  readonly dice: Dice;
+  readonly prng: Prng;
   readonly clock: Clock;
   /** The memory of the machine; 1 GiB if not given. */
   readonly memoryBytes?: number;
@@ -24,7 +24,7 @@ export interface Hardware {
 /** Returns the host of a process. */
 export function virtualHost(
   process: Process,
-  { network, drive, dice, clock, memoryBytes = GIB }: Hardware,
+  { network, drive, prng, clock, memoryBytes = GIB }: Hardware,
 ): Host {
   return {
     clock,
@@ -34,7 +34,7 @@ export function virtualHost(
       afterTurn: (callback) => void process.after(0, callback),
       afterPoll: (callback, sleepMs) => void clock.setTimer(sleepMs, callback),
     }),
-    randomBytes: (count) => dice.bytes(count),
+    randomBytes: (count) => prng.bytes(count),
     disk: drive.mount(process),
     network: networkOf(process, network),
     resources: {

@@ -10,7 +10,7 @@ import { InvariantViolation } from "@raftkv/core";
 import { EventQueue, Marks, Trace, type Violation } from "@raftkv/sim";
 import { yieldToEventLoop } from "@raftkv/storage/memory";
 import { type Mark, type Rule, RULES } from "../rules.ts";
-import { Dice } from "./dice.ts";
+import { Prng } from "./prng.ts";
 
 /** Everything that the parts of a run share. */
 export class World {
@@ -47,8 +47,8 @@ export class World {
   /**
    * Returns a new random generator for a part of the run. The same name gives the same sequence.
    */
-  diceFor(part: string): Dice {
-    return new Dice(this.#seed, part);
+  prngFor(part: string): Prng {
+    return new Prng(this.#seed, part);
   }
 
   /** Adds a line to the trace. */

@@ -1,5 +1,5 @@
 // Seeded random numbers for the simulator. Each part of a run, such as the network or one disk, has
-// its own `Dice`.
+// its own `Prng`.
 
 import { pcg32, type Random } from "@raftkv/core";
 import { logUniform, randomExponentialMs } from "@raftkv/sim/internal";
@@ -8,7 +8,7 @@ import { logUniform, randomExponentialMs } from "@raftkv/sim/internal";
  * The random generator of one part of a run. The parts do not share a generator, so leaving one
  * part out changes the draws of the others as little as possible.
  */
-export class Dice {
+export class Prng {
   /** Returns a number in [0, 1). */
   readonly random: Random;
 
