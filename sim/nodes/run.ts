@@ -15,7 +15,7 @@ import { CLOCK_JUMP } from "./checks/clocks.ts";
 import { FAILOVERS, startSpecialists } from "./clients/failover.ts";
 import { FLEET, Fleet } from "./clients/fleet.ts";
 import { OPTIONAL_WORKLOADS, VirtualLoad } from "./clients/load.ts";
-import { Residents } from "./clients/residents.ts";
+import { LongLivedClients } from "./clients/long_lived.ts";
 import type { Entry } from "./clients/store_client.ts";
 import { FAULTS } from "./faults.ts";
 import { DAMAGED_DISK, ROTTEN_SNAPSHOT } from "./operator/damage.ts";
@@ -89,14 +89,14 @@ class Run {
   readonly #site: VirtualCluster;
   readonly #world: World;
   readonly #storm: Storm;
-  readonly #residents: Residents;
+  readonly #longLived: LongLivedClients;
   readonly #fleet: Fleet | null;
 
   constructor(site: VirtualCluster) {
     this.#site = site;
     this.#world = site.world;
     this.#storm = new Storm(site, PROCEDURES);
-    this.#residents = new Residents(this.#storm.operator);
+    this.#longLived = new LongLivedClients(this.#storm.operator);
     this.#fleet = site.plan.faults.includes(FLEET.name) ? new Fleet(this.#storm.operator) : null;
   }
 
@@ -104,7 +104,7 @@ class Run {
     const site = this.#site;
     const fleet = this.#fleet;
     await this.#storm.setUp();
-    this.#residents.start();
+    this.#longLived.start();
     fleet?.start();
     const before = await this.#live("first", site.plan.stormMs);
     const prng = this.#world.prngFor("disaster");
@@ -112,12 +112,12 @@ class Run {
     const breach = site.recordsHistory ? prng.pick(this.#storm.planned(BREACHES)) : undefined;
     if (breach !== undefined && (disaster === undefined || prng.chance(0.5))) {
       if (fleet !== null) await this.#storm.finish("end of the fleet", () => fleet.end());
-      this.#residents.isBusy = true;
+      this.#longLived.isBusy = true;
       return await this.#storm.finishUnderFaults(breach.name, breach.run);
     }
     if (disaster !== undefined) await this.#outlive(disaster, before);
     if (fleet !== null) await this.#storm.finish("end of the fleet", () => fleet.end());
-    this.#residents.end();
+    this.#longLived.end();
     for (const { name, run } of this.#storm.planned([SLOW_CATCH_UP])) {
       await this.#storm.finish(name, run, { afterMs: CATCH_UP_MS_MAX });
     }
@@ -131,7 +131,7 @@ class Run {
    * `before` holds the write-once keys of the lost store.
    */
   async #outlive(disaster: Disaster, before: readonly Entry[]): Promise<void> {
-    this.#residents.isBusy = true;
+    this.#longLived.isBusy = true;
     const revision = await this.#storm.finishUnderFaults(disaster.name, disaster.run);
     await this.#storm.finish("inspection", async (job) => {
       const after = await readWrittenOnce(job);
@@ -139,8 +139,8 @@ class Run {
       // The backup may still hold the ballast, the keys with which `quota` filled the store.
       if (this.#site.begun.has("quota")) await deleteBallast(job);
     });
-    await this.#residents.checkFollowing();
-    this.#residents.isBusy = false;
+    await this.#longLived.checkFollowing();
+    this.#longLived.isBusy = false;
     this.#storm.operator.backups = [];
     await this.#live("second", this.#site.plan.stormMs / 2);
   }

@@ -90,11 +90,11 @@ export class Storm {
 
   /** Runs one storm, and resolves when all its requests and procedures have ended. */
   async run(load: Load, storm: { name: string; stormMs: number }): Promise<void> {
-    await this.#rage(load, storm);
+    await this.#runFaultPhase(load, storm);
     await this.calmDown(load);
   }
 
-  async #rage(
+  async #runFaultPhase(
     load: Load,
     { name, stormMs }: { name: string; stormMs: number },
   ): Promise<void> {
@@ -180,14 +180,14 @@ export class Storm {
     const stormMs = plan.stormMs / 3;
     const endMs = world.nowMs + stormMs;
     let isOver = false;
-    const rage = async () => {
+    const injectFaults = async () => {
       while (!await world.until(() => isOver, Math.min(prng.waitMs(plan.faultMs), stormMs))) {
         if (site.isHeld) continue;
         if (world.nowMs < endMs) world.spawn(() => causeFault(site, { faults, prng }));
         else site.calm();
       }
     };
-    world.spawn(rage);
+    world.spawn(injectFaults);
     const result = await this.finish(name, steps, { afterMs: 2 * stormMs });
     isOver = true;
     site.calm();

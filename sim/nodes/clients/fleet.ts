@@ -14,7 +14,7 @@
 //
 // Exceptions:
 // - A service need not be listed or current if none of its endpoints is a member, or if it has
-//   connected to a stray (a node of another store). It is then restarted. `residents.ts` checks
+//   connected to a stray (a node of another store). It is then restarted. `long_lived.ts` checks
 //   which store a client chooses.
 // - A call may fail with `different_clusters` after the service has connected to a stray, or after
 //   the store was replaced.

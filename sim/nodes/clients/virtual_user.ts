@@ -43,7 +43,7 @@ export const USER_ADDRESSES: readonly string[] = ["10.1.0.1", "10.1.0.2", "10.1.
  * A process that never receives a response from another store, since the checkers know only one
  * history. A node of another store is called a stray. `VirtualUser` refuses connections to known
  * strays, and this process dies if a node that it has reached turns out to be one. The clients in
- * `residents.ts` test contact with strays instead.
+ * `long_lived.ts` test contact with strays instead.
  */
 class LoyalProcess extends Process {
   readonly #site: VirtualCluster;

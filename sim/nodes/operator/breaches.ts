@@ -16,7 +16,7 @@
 //   reveals one.
 // - I73 is not checked if the real store does not serve.
 
-import { ROTATION_MS } from "../checks/backup_shelf.ts";
+import { ROTATION_MS } from "../checks/backups.ts";
 import { checkLastCopies } from "../checks/last_copy.ts";
 import { allServe, SERVING_MS_MAX } from "../checks/serving.ts";
 import { checkTwoStoresNamed } from "../checks/strays.ts";

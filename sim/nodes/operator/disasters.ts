@@ -19,7 +19,7 @@
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { basename } from "node:path/posix";
-import { BACKUPS, ROTATION_MS } from "../checks/backup_shelf.ts";
+import { BACKUPS, ROTATION_MS } from "../checks/backups.ts";
 import { noResponse } from "../clients/store_client.ts";
 import type { Happening } from "../plan.ts";
 import { advisedBackupIn, runHealth } from "./health.ts";

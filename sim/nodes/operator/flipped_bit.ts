@@ -16,7 +16,7 @@
 //   up to an hour.
 
 import { keyFromText, type KvReader, STATE_VERSIONS } from "@raftkv/core/kv";
-import { ROTATION_MS } from "../checks/backup_shelf.ts";
+import { ROTATION_MS } from "../checks/backups.ts";
 import type { Machine } from "../site/machine.ts";
 import { runHealth } from "./health.ts";
 import type { Job, Procedure } from "./operator.ts";

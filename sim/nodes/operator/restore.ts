@@ -19,7 +19,7 @@ import { storesOf } from "@raftkv/server/backup-files";
 import { scheduledAmong } from "@raftkv/server/internal";
 import { BackupDamagedError } from "@raftkv/storage/backup";
 import { basename } from "node:path/posix";
-import { BACKUPS } from "../checks/backup_shelf.ts";
+import { BACKUPS } from "../checks/backups.ts";
 import { Failure } from "../clients/store_client.ts";
 import { DATA, type Machine } from "../site/machine.ts";
 import { Store } from "../site/store.ts";

@@ -31,7 +31,7 @@ import type { Configuration, NodeId } from "@raftkv/core/raft";
 import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
 import type { LoopParts, StoreNode } from "@raftkv/server/internal";
 import { CorruptLogError } from "@raftkv/storage";
-import { BackupShelf } from "../checks/backup_shelf.ts";
+import { BackupChecker } from "../checks/backups.ts";
 import type { Plan } from "../plan.ts";
 import type { Prng } from "../world/prng.ts";
 import { Drive, type FileCopy, IO_ERROR } from "../world/drive.ts";
@@ -87,7 +87,7 @@ export class Machine {
   readonly drive: Drive;
   readonly clock = new HardwareClock();
   /** The checker of the scheduled backups on this machine's disk. */
-  readonly backups: BackupShelf;
+  readonly backups: BackupChecker;
   /** Its IP address. */
   address: string;
   /** The settings of this machine alone. They override the shared ones, from the next start on. */
@@ -139,7 +139,7 @@ export class Machine {
     this.#prng = site.world.prngFor(name);
     this.drive = new Drive(site.world.prngFor(`disk of ${name}`), site.plan.syncMs);
     const store = () => this.isStray ? null : site.storeName;
-    this.backups = new BackupShelf(site.world, { name, drive: this.drive, store });
+    this.backups = new BackupChecker(site.world, { name, drive: this.drive, store });
   }
 
   /** The URL of its port. */

@@ -11,7 +11,7 @@ import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { configurationOf, type Member, type NodeId } from "@raftkv/core/raft";
 import type { LoopParts } from "@raftkv/server/internal";
 import { StoredFiles } from "@raftkv/sim";
-import { BACKUP_FLAGS } from "../checks/backup_shelf.ts";
+import { BACKUP_FLAGS } from "../checks/backups.ts";
 import { DiskLedger } from "../checks/disk_ledger.ts";
 import { ObservedNode } from "../checks/observed_node.ts";
 import type { Plan } from "../plan.ts";

@@ -34,7 +34,7 @@ export const BACKUP_FLAGS = {
 export const ROTATION_MS = 11_000;
 
 /** The backups that the nodes of one machine have written. */
-export class BackupShelf {
+export class BackupChecker {
   readonly #world: World;
   readonly #drive: Drive;
   readonly #name: string;

@@ -1,24 +1,24 @@
 // I69: A client keeps using its store while that store serves, and moves to a store that replaces
 // it.
 //
-// `../run.ts` checks this with the residents: two long-lived real clients that run through all
+// `../run.ts` checks this with two long-lived real clients that run through all
 // faults and disasters. Each writes one new key after another. Unlike the clients of the workloads,
 // they may connect to a stray, which is a node of another store.
 //
 // A violation:
-// 1. A resident writes a key to the real store.
+// 1. A client writes a key to the real store.
 // 2. A stray node with an empty store starts at one of its endpoints.
-// 3. The resident writes its next key to the stray, while the real store still has a leader.
+// 3. The client writes its next key to the stray, while the real store still has a leader.
 //
 // Exceptions:
 // - Two writes are compared only at a leader that has had its quorum since before the first, while
 //   no fault delayed a response. A client may otherwise conclude that its store is gone.
 // - Writes are not compared below cluster version 6, where stores have no id.
-// - A resident need not follow the new store if none of its endpoints is a member.
+// - A client need not follow the new store if none of its endpoints is a member.
 // - A write may fail with `different_clusters` if the client has recently met a stray, or began at
 //   one. It may also fail with that code if a later store runs at an endpoint that the client never
 //   knew as a member.
-// - A resident that began at a stray is restarted once the stray is gone. It could not know the
+// - A client that began at a stray is restarted once the stray is gone. It could not know the
 //   real store.
 
 import { type Client, connect } from "@raftkv/client";
@@ -38,7 +38,7 @@ interface Write {
   readonly startMs: number;
 }
 
-interface Resident {
+interface LongLivedClient {
   readonly name: string;
   readonly client: Client;
   readonly program: Program;
@@ -54,16 +54,16 @@ interface Resident {
   last: Write | null;
 }
 
-/** Runs two residents, one over HTTP and one over WebSockets. */
-export class Residents {
+/** Runs two clients, one over HTTP and one over WebSockets. */
+export class LongLivedClients {
   /**
-   * Whether a disaster or a breach of Raft's assumptions is in progress. The residents then write
+   * Whether a disaster or a breach of Raft's assumptions is in progress. The clients then write
    * more often, as they do while a stray runs, and are not restarted at random.
    */
   isBusy = false;
   readonly #operator: Operator;
   readonly #site: VirtualCluster;
-  readonly #present = new Map<string, Resident>();
+  readonly #present = new Map<string, LongLivedClient>();
   /** The time since which each leader has had its quorum, without any fault. */
   readonly #steadyMs = new WeakMap<NodeRun, number>();
   #count = 0;
@@ -89,7 +89,7 @@ export class Residents {
   }
 
   /**
-   * Checks that each resident with a member among its endpoints completes a new write. The caller
+   * Checks that each client with a member among its endpoints completes a new write. The caller
    * must ensure that only one store is still running.
    */
   async checkFollowing(): Promise<void> {
@@ -108,23 +108,23 @@ export class Residents {
   async #live(transport: "HTTP" | "WebSocket"): Promise<void> {
     const site = this.#site;
     const prng = site.world.prngFor(`residents over ${transport}`);
-    let resident = this.#connect(transport);
+    let user = this.#connect(transport);
     while (!this.#isOver) {
-      const { process, endpoints } = resident.program;
+      const { process, endpoints } = user.program;
       const isOutdated = [...site.machines].some(({ url }) => !endpoints.includes(url));
       // A client that began with the store of a stray needs a restart once the stray is gone.
-      const isMisled = !resident.hasBegunRight && site.strays.length === 0 &&
+      const isMisled = !user.hasBegunRight && site.strays.length === 0 &&
         site.straysMetBy(process).length > 0;
       if (isMisled || (!this.isBusy && prng.chance(isOutdated ? 0.5 : 0.05))) {
         process.kill({ isPowerCut: false });
-        resident = this.#connect(transport);
+        user = this.#connect(transport);
       }
-      await this.#write(resident);
+      await this.#write(user);
       await site.world.sleep(prng.waitMs(this.isBusy || site.strays.length > 0 ? 400 : 2_000));
     }
   }
 
-  #connect(transport: "HTTP" | "WebSocket"): Resident {
+  #connect(transport: "HTTP" | "WebSocket"): LongLivedClient {
     const { world, network, machines, store, application: { token } } = this.#site;
     const name = `resident ${++this.#count} (${transport})`;
     const prng = world.prngFor(name);
@@ -133,12 +133,12 @@ export class Residents {
     const program = { network, process, prng, endpoints, token, timeoutMs: 3_000 };
     const listed = new Set(store.configurations.committed.members.map(({ url }) => url));
     // A client that started while its store was stopping may never have received the member list.
-    const isKnown = (url: string) => listed.has(url) && resident.last !== null;
+    const isKnown = (url: string) => listed.has(url) && user.last !== null;
     const seesUnknownStore = () =>
       this.#site.store !== store &&
       [...machines].some(({ url, run }) => run?.node && endpoints.includes(url) && !isKnown(url));
     const client = connect(connectOptionsOf(program, transport));
-    const resident: Resident = {
+    const user: LongLivedClient = {
       name,
       program,
       client,
@@ -146,11 +146,11 @@ export class Residents {
       last: null,
       seesUnknownStore,
     };
-    this.#present.set(transport, resident);
-    return resident;
+    this.#present.set(transport, user);
+    return user;
   }
 
-  async #write(user: Resident): Promise<void> {
+  async #write(user: LongLivedClient): Promise<void> {
     const site = this.#site;
     const key = `resident/${++this.#count}`;
     const write = { key, startMs: site.world.nowMs };
@@ -174,10 +174,10 @@ export class Residents {
   }
 
   /**
-   * Checks that a leader which has a resident's previous write also has its next one. Only leaders
+   * Checks that a leader which has a client's previous write also has its next one. Only leaders
    * that have had a quorum without faults since before the previous write are asked.
    */
-  async #checkSameStore({ name, program, last }: Resident, next: Write): Promise<void> {
+  async #checkSameStore({ name, program, last }: LongLivedClient, next: Write): Promise<void> {
     const { world, machines } = this.#site;
     if (last === null) return;
     const isSteady = ({ run }: Machine) =>
