@@ -17,8 +17,8 @@
 // 2. Export `operation(name, …)` under the same name from a module that server/operations/routes.ts
 //    lists. `fields` has a validator with a description for each field. `failures` lists the error
 //    codes beyond those of common fields. `call` returns a `readCall`, `writeCall` or `txnCall`.
-// 3. In client/client.ts, declare the method in `Client` with an example, and add it to
-//    `plainMethods`. Leave `Kv` as it is, since users implement that interface.
+// 3. In client/client.ts, declare the method in `ConnectedClient` with an example, and add it to
+//    `plainMethods`. Leave `Client` and `Kv` as they are, since users implement those interfaces.
 // 4. Add its most expensive request to bench/isolation/cases.ts. In tests/server/, add values of
 //    required fields to sample_requests.ts, invalid values to model/faults.ts, and a write to
 //    operations/idempotency_test.ts. model/api_model_test.ts must provoke each of its `failures`.
