@@ -17,7 +17,7 @@ export interface KvErrorDetail {
   /** Whether the same request, sent again later, may succeed. */
   readonly retryable: boolean;
   /**
-   * The fate of the write. `not_applied`: it certainly had no effect, and will have none; also for
+   * The outcome of the write. `not_applied`: it certainly had no effect, and will have none; also for
    * reads. `unknown`: it may have been applied, or may still be.
    */
   readonly outcome: Outcome;
@@ -45,7 +45,7 @@ export class KvError extends Error implements KvErrorDetail {
   readonly code: KvErrorCode;
   /** Whether the same request, sent again later, may succeed. */
   readonly retryable: boolean;
-  /** The fate of the write. */
+  /** The outcome of the write. */
   readonly outcome: Outcome;
 
   static {

@@ -93,7 +93,10 @@ export interface Attempt {
   readonly connectMsMax?: number;
   /** Whether the client sends it on its own behalf, so that it keeps no connection open. */
   readonly isBackground?: boolean;
-  /** Whether it needs only the source of a response, so that a ping on the socket may stand for it. */
+  /**
+   * Whether it only needs to learn which node responds, so that a ping on the socket may replace
+   * it.
+   */
   readonly mayPing?: boolean;
   /**
    * The start of another attempt of its request that waits in vain at this endpoint, by the timers' clock.
@@ -138,7 +141,7 @@ const UNFORWARDED: ReadonlySet<number> = new Set(
   [400, 401, 403, 404, 405, 407, 411, 413, 414, 415, 421, 424, 426, 429, 431],
 );
 
-/** Returns what one failed attempt says about the fate of a write. */
+/** Returns what one failed attempt says about the outcome of a write. */
 export function outcomeOf(failure: AttemptFailure): Outcome {
   return "mayBeSecondCopy" in failure ? "unknown" : lastCopyOutcomeOf(failure);
 }

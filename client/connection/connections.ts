@@ -6,7 +6,8 @@
 // - An idle client keeps no timer and no dial, and no socket that would keep its process alive.
 //
 // Each node has a channel (channel.ts), which prefers a WebSocket (socket_channel.ts) to HTTP
-// (http_channel.ts). runtime_sockets.ts says how a runtime opens one. Nothing in this folder retries a request or chooses a node.
+// (http_channel.ts). runtime_sockets.ts says how a runtime opens one. Nothing in this folder
+// retries a request or chooses a node.
 
 import type { Timers } from "../time/timers.ts";
 import type { Attempt, AttemptResult } from "./attempt.ts";

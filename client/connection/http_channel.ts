@@ -1,7 +1,9 @@
-// The HTTP connections to one node. `fetch` hides them, so this file judges them by the responses.
+// The HTTP connections to one node. `fetch` hides them, so this file infers their state from the
+// responses.
 //
-// A node is down from the end of an exchange in whose whole time nothing has arrived from it, until its next
-// response. Requests then wait for a probe, which outlives them and leaves an open connection behind.
+// If an exchange ends and nothing has arrived from the node since it began, the node counts as down
+// until its next response. Requests then wait for a probe. The probe goes on after they time out,
+// and leaves an open connection for later requests.
 
 import { LimitError } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";

@@ -1,4 +1,4 @@
-// The times of connections, in milliseconds. None of them depends on a request's timeout.
+// The time limits of connections, in milliseconds. None of them depends on a request's timeout.
 
 /** The time without a request or watch after which a socket is closed if it would keep the process alive. */
 export const IDLE_MS = 500;

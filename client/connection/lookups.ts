@@ -58,7 +58,7 @@ const nodeLookups: Lookups = {
 
 const NEEDS_NO_DNS = /^(?:\[|[\d.]+$|localhost$)/;
 
-/** Deno hides the lookups of its `fetch`, so one of the client's own runs beside them and stands for them. */
+/** Deno hides the DNS lookups of its `fetch`, so the client runs its own to see whether DNS answers. */
 export class StandInLookups implements Lookups {
   readonly #lookUp: (url: URL) => Promise<boolean>;
   readonly #timers: Timers;

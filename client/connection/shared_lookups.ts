@@ -1,7 +1,8 @@
-// The lookups of the connections that the client itself opens in Node.
+// The DNS lookups for the connections that the client itself opens in Node.
 //
-// Node binds a request to the new connection that it has asked for, even if an open one becomes free. So a
-// slow lookup gives way to the host's last addresses, and all connections to a host share one lookup.
+// Node binds a request to the new connection that it has asked for, even if an open one becomes
+// free. So if a lookup is slow, the client uses the host's last known addresses. All connections to
+// a host share one lookup.
 
 import { systemTimers, type Timers } from "../time/timers.ts";
 import { SLOW_MS } from "./limits.ts";

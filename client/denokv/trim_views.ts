@@ -1,5 +1,5 @@
-// V8 serializes the whole buffer behind a typed array. That of a small `Buffer` is a pool with other data
-// of the process, so each view of a part gets a buffer of its own first.
+// V8 serializes the whole buffer behind a typed array. Behind a small `Buffer` is a pool that holds
+// other data of the process. So each view of only a part of its buffer is copied first.
 
 import { types } from "node:util";
 

@@ -1,5 +1,5 @@
-// The places of a client in the queues of locks and elections, and its registrations, which count as
-// places that wait. It gives them up when it closes.
+// Tracks a client's places in the queues of locks and elections, so that the client can give them
+// up when it closes. A registration is tracked like a place that is still waiting.
 
 import type { Timers } from "../time/timers.ts";
 

@@ -57,7 +57,7 @@ export class LeaderMonitor {
     waiting.attempts.add(attempt);
   }
 
-  /** Records that an attempt has ended, or needs no news of the leader any more. */
+  /** Records that an attempt has ended, or no longer needs to learn of a new leader. */
   onEnded(attempt: MonitoredAttempt, { hasResponse }: { hasResponse: boolean }): void {
     const { endpoint } = attempt;
     const waiting = this.#waiting.get(endpoint);

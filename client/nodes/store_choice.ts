@@ -1,6 +1,7 @@
-// The choice of a store. A client keeps to the first store that responds, since sessions, leases and
-// revisions mean nothing in another. It changes only to one that has replaced it: store_monitor.ts collects
-// the evidence. If the endpoints leave in doubt which store the program means, requests fail.
+// Decides which store a client uses. A client keeps to the first store that responds, since
+// sessions, leases and revisions mean nothing in another. It changes only to a store that has
+// replaced that one, as after a restore: store_monitor.ts collects the evidence. If it is unclear
+// from the endpoints which store the program means, requests fail.
 
 import {
   areTwoClusters,

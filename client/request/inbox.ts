@@ -23,7 +23,7 @@ export class Inbox<Event> {
     this.#wake();
   }
 
-  /** Replaces the alarm. With an infinite delay, only the deadline rings. */
+  /** Replaces the alarm. With an infinite delay, the timer fires only at the deadline. */
   setAlarm(delayMs: number): void {
     const { remainingMs } = this.#scope;
     const event = delayMs < remainingMs ? "due" : "deadline";

@@ -29,8 +29,9 @@ interface Waiter {
 }
 
 /**
- * A call's time counts from its arrival, or from the last success of a call before it. A burst of
- * any size therefore succeeds, and in an outage all calls fail within their time.
+ * A semaphore with timeouts. A call's timeout counts from its arrival, and restarts whenever a call
+ * before it succeeds. A burst of any size therefore succeeds, and in an outage all calls fail in
+ * time.
  */
 export class Limiter {
   readonly #options: LimiterOptions;

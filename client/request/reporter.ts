@@ -1,4 +1,5 @@
-// Tells a program of the failures that its calls outlast. Each cause is told once for as long as it lasts.
+// Reports to a program the failures that the client is still retrying. Each cause is reported once
+// for as long as it lasts.
 
 import type { AttemptFailure } from "../connection/attempt.ts";
 import { KvError } from "../kv_error.ts";
@@ -75,7 +76,7 @@ export function causeOf(endpoint: string, failure: AttemptFailure): KvError {
     : failure.kind === "unrecognized"
     ? failure.kind
     : "timeout";
-  // The call has not ended, so nothing is known of its fate.
+  // The call has not ended, so nothing is known of its outcome.
   const detail = { code, retryable: true, outcome: "unknown" } as const;
   const hint = NOT_TLS.test(failure.message) ? "; the node may expect http" : "";
   return new KvError(`Cannot use ${endpoint}: ${failure.message}${hint}`, detail);

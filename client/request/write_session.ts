@@ -14,7 +14,7 @@ export const SESSION_WINDOW: number = 64;
  */
 export const SESSION_LENGTH_MAX: number = 4_000_000;
 
-/** The sequence number of a write; released when its fate is known or the caller has aborted it. */
+/** The sequence number of a write; released when its outcome is known or the caller has aborted it. */
 export interface SessionSequence {
   /** The session it belongs to. */
   readonly session: string;

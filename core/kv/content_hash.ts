@@ -63,7 +63,8 @@ function* addHistory(
   for (let left = history.size, after: PastRecord | null = null; left > 0;) {
     let work = 0;
     history.scan(after, (past) => {
-      // The others wait for the sweep, whose pace is no part of the contents.
+      // Compacted records are skipped: nodes free them at different times, but must get the same
+      // hash.
       if (past.endRevision > compactRevision) {
         hash.addBytes(past.record.bytes);
         hash.addInteger(past.endRevision);

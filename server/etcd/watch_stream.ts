@@ -100,11 +100,11 @@ class WatchStream {
   #idNext = 0;
   /** The share of its watches in the node's limit. */
   #weight = 0;
-  /** No watch has been told less. */
+  /** A lower bound of the revisions that were last reported to the watches. */
   #toldRevision = Infinity;
   /** The last revision of which a watch may have had events. */
   #eventRevision = 0;
-  /** The watches that have been told less need a progress response. */
+  /** A watch whose last reported revision is below this one needs a progress response. */
   #agingRevision = 0;
   #progressAtMs: number;
   #isProgressDue = false;

@@ -1,8 +1,9 @@
 // The rule for requests that have waited in a queue.
 //
-// A request of a burst may wait until its time is over. But a queue that has not been empty for as long
-// is no burst: CoDel calls it a standing queue. Each request would leave it just before its deadline, and
-// then time out with an unknown outcome. So there a request may wait for only half of its time.
+// In a burst, a request may wait for its whole timeout. But a queue that has not been empty for
+// that long is overloaded: CoDel calls it a standing queue. Each request would leave it just before
+// its deadline, and then time out with an unknown outcome. So in a standing queue a request may
+// wait for only half of its timeout.
 
 /** The wait of a request. */
 export interface Wait {

@@ -4,8 +4,8 @@
 import { invariant, LIMITS } from "@raftkv/core";
 import { FORWARDED_REQUESTS_MAX } from "@raftkv/core/internal";
 
-// The thread. Reads are cheap beside requests, since a read may bring a renewal, and nobody sees the age
-// of the requests that wait in a socket.
+// The thread. A read from a socket is charged less than a request, so that it waits less. It may
+// bring the renewal of a lease, and the node cannot see how long requests have waited in a socket.
 
 /**
  * The number of small requests of one connection that are admitted as one batch. They mostly end

@@ -1,5 +1,6 @@
-// Paces steps that are mostly short but may be long or come by the thousand, such as the responses to
-// reads. They run at once while they take less than half of the time, and else in the scheduler.
+// Paces steps that are mostly short but may be long or come by the thousand, such as the responses
+// to reads. They run at once while they use less than half of the thread's time. Beyond that they
+// wait for the scheduler.
 
 import { BUDGET_MS } from "../scheduler.ts";
 import type { Host } from "../host/host.ts";

@@ -1,7 +1,8 @@
 // The old data that responses keep alive until they are sent.
 //
-// A view costs nothing when it is taken. It then keeps those of its records that the store frees.
-// Views share that memory: what is freed after the next view was taken counts for that one.
+// A view of the store costs nothing when it is taken. Later it keeps alive the records that the
+// store has dropped. Views share that memory, so each dropped record is charged to the newest view
+// at the time.
 
 /** The old data that a response keeps alive: a view of the state, or values of its own. */
 export type Pin = ViewPin | { readonly kind: "values"; readonly sizeBytes: number };

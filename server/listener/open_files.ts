@@ -1,4 +1,4 @@
-// The share of the connections in the file descriptors of the process.
+// Decides how many file descriptors of the process the connections may use.
 
 import type { Resources } from "../host/host.ts";
 import { RESERVE_CONNECTIONS } from "./port_reserve.ts";

@@ -1,4 +1,4 @@
-// The space into which a connection reads when nobody knows how much will come.
+// The buffer into which a connection reads when the size of the next input is unknown.
 
 import { freeBytes, transientBytes } from "@raftkv/core/internal";
 

@@ -1,5 +1,5 @@
-// The times at which a node's present troubles began. Any node keeps its own, so they outlast a change
-// of the leader and any number of events, but not a restart of the node.
+// Records when each current problem of a node began. Every node keeps its own times in memory, so
+// they survive a change of leader and any number of events, but not a restart.
 
 import type { ClusterStatusAnswer, TypeOf } from "@raftkv/core/api";
 import type { NodeId } from "@raftkv/core/raft";

@@ -1,4 +1,4 @@
-// The orders of operators: they become inputs of the replica, and its replies end them.
+// Serves administrative requests. Each becomes an input of the replica, and ends with its reply.
 
 import { ApiError, invariant } from "@raftkv/core";
 import type { TypeOf } from "@raftkv/core/api";

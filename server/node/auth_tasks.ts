@@ -1,4 +1,4 @@
-// The duties of a node about tokens that no request causes.
+// The background tasks of a node that concern access tokens.
 
 import { ANONYMOUS, type AuthChange, authChangeIn, STATE_VERSIONS, VOUCHED } from "@raftkv/core/kv";
 import { isLoopback } from "../config/listen_address.ts";

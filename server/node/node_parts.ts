@@ -2,7 +2,7 @@
 
 import type { Replica } from "@raftkv/core/replica";
 
-/** The duties of one part. It has only those of the phases that concern it. */
+/** The hooks of one part. It defines only those of the phases that concern it. */
 export interface NodePart {
   /** Called after every cycle of the replica, for checks of safety and work that requests wait for. */
   readonly onCycle?: (nowMs: number) => void;

@@ -8,7 +8,7 @@ import { type CertifiedConnection, TrustedConnections } from "../auth/trusted_co
 import type { Host } from "../host/host.ts";
 import type { HttpRequest } from "../listener/message.ts";
 
-/** Stands between the network and the mesh. */
+/** Opens and accepts the sockets that the mesh of peers uses. */
 export class PeerSockets {
   readonly #host: Host;
   readonly #credentials: Credentials;
@@ -55,7 +55,8 @@ export class PeerSockets {
       else link.moveTo(socket);
       return null;
     }
-    // Behind a proxy that ends TLS, the dialer may still move its link, and stays where it is.
+    // If a proxy ends TLS, the link is not recorded here. The dialer may still try to move it. The
+    // code above then closes the new connection, and the link keeps its old one.
     if (id === undefined || isSecure !== true || this.#accepted.has(id)) return socket;
     const link = new MovingSocket(socket, { redial: null, onEnd: () => this.#accepted.delete(id) });
     this.#accepted.set(id, link);

@@ -1,4 +1,4 @@
-// The wait of a former leader until the other members know the new one.
+// Lets a former leader wait until the other members know the new one.
 
 import { sleep } from "../host/clock.ts";
 import type { Clock } from "../host/host.ts";

@@ -200,7 +200,7 @@ export interface StoreService extends ServingNode {
   readonly events: RevisionFeed;
 }
 
-/** Carries out the orders of operators. */
+/** Serves administrative requests. */
 export interface AdminService {
   /**
    * Returns the state that a read sees. It does not change while it is read.

@@ -2,7 +2,7 @@
 
 import { KvError, type Timers } from "@raftkv/client";
 
-/** A wait that ends after a time, when somebody rings, or for good with a signal. */
+/** A wait that ends after a time, or early when the alarm is rung. A signal ends all waits for good. */
 export class Alarm {
   readonly #timers: Timers;
   readonly #ended: AbortSignal | undefined;

@@ -1,5 +1,5 @@
-// The fate of a message after a failed attempt. As in Deno KV, a handler that throws and a
-// listener that dies both use up one pause of its backoff schedule.
+// Decides what happens to a message after a failed attempt. As in Deno KV, a handler that throws
+// and a listener that dies both use up one pause of the message's backoff schedule.
 //
 // An attempt counts from its claim, so a listener that dies just then uses one although no handler
 // ran. Closing the database uses none, unless an outage keeps the listener from telling the store.

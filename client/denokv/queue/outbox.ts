@@ -1,4 +1,5 @@
-// Sends the small changes of a consumer together: those that arrive during a write are the next.
+// Batches the small changes of a consumer. Changes that arrive during one write form the next
+// write.
 
 import { KvError } from "@raftkv/client";
 import { type Check, type Mutation, STATUS } from "@raftkv/core/kv-connect";
@@ -13,7 +14,7 @@ export interface Change {
   readonly mutations: readonly Mutation[];
 }
 
-/** The fate of a change. It is `unknown` if the check failed after a write that may have applied it. */
+/** The outcome of a change. It is `unknown` if the check failed after a write that may have applied it. */
 export type ChangeOutcome = "applied" | "dropped" | "unknown";
 
 interface Pending extends Change {

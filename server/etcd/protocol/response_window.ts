@@ -1,4 +1,5 @@
-// The window and the pin of a large response of etcd's API, over gRPC and the gateway.
+// The memory that a large response of etcd's API holds until it is sent, over gRPC or the gateway:
+// its window and its pin (../../flow/mod.ts).
 
 import { WINDOW_BYTES, type WindowRequest } from "../../flow/mod.ts";
 import type { ServingNode } from "../../service/services.ts";

@@ -79,7 +79,7 @@ export abstract class Http2Stream {
   /** Takes the end of the request. */
   abstract onEnd(): void;
 
-  /** Takes the news that the connection has made the windows of all streams smaller. */
+  /** Called when the connection has made the windows of all streams smaller. */
   onNarrowed(): void {}
 
   /** Handles the request. Ends when the connection's handler is free for another one. */

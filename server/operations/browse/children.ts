@@ -1,4 +1,4 @@
-// The keys and folders directly below a prefix, and the way past folders that have only one of them.
+// Lists the keys and folders directly below a prefix, and skips folders that have only one child.
 
 import { LIMITS } from "@raftkv/core";
 import { endOfFolder } from "@raftkv/core/deno-kv";

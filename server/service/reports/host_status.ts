@@ -1,5 +1,5 @@
-// The facts about a node's machine that only the node knows. It reports them to its peers, so that the
-// status of any node has those of all.
+// The facts about a node's machine that only the node knows. It reports them to its peers, so that
+// any node can show them for all members.
 
 import type { HostJson } from "@raftkv/core/api";
 import type { ContentStatus } from "@raftkv/core/replica";

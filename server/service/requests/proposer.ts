@@ -1,5 +1,6 @@
-// The way of a command to the replica. It waits for the cluster's version if that is too old, gets the name
-// of its caller, and waits in the queue if it is costly or many others are under way.
+// Hands a command to the replica. If the cluster's version is too old for the command, it waits for
+// a newer one. It then gets the name of its caller, and waits in the write queue if it is costly or
+// many others are under way.
 
 import { invariant } from "@raftkv/core";
 import { appliedVersionOf, encodeRequest, writeCostOf } from "@raftkv/core/internal";

@@ -1,6 +1,6 @@
-// The renewals of leases on their way to the queue of writes. A fleet of idle clients sends little else,
-// and an entry by itself costs a sync and several messages on every node. So a node lets renewals wait for
-// each other while many arrive, for at most a heartbeat.
+// Batches the renewals of leases before they enter the write queue. Idle clients send little else,
+// and an entry by itself costs a sync and several messages on every node. So while many renewals
+// arrive, a node holds them back for at most a heartbeat.
 //
 // A renewal is not held if that could cost its lease, or slow down a client that waits for it to send the
 // next. Any other write takes the held renewals along, ahead of itself.

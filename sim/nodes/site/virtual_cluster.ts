@@ -3,7 +3,8 @@
 // of every node.
 //
 // It also keeps those actors from disturbing each other. A check or procedure that needs exclusive
-// control calls `hold`. All others await `untilReleased` before they change a machine or the network.
+// control calls `hold`. All others await `untilReleased` before they change a machine or the
+// network.
 //
 // A stray is a node whose data directory does not belong to the current store.
 

@@ -18,7 +18,7 @@ export type FailedSelection =
   & { readonly database: string }
   & ({ readonly ids: readonly string[] } | { readonly revision: number });
 
-/** The fate of the selected messages. */
+/** The outcome of the selected messages. */
 export interface Handled {
   /** The number that were retried or discarded. */
   readonly changed: number;
