@@ -121,7 +121,7 @@ export class FakeService implements Services, StoreService, AdminService {
       this.#apply({ kind: "set_version", version: requiredStateVersion(command) });
     }
     const result = this.#apply(command);
-    this.events.onTurn();
+    this.events.onCycle();
     this.onTurn();
     return result;
   }
@@ -145,7 +145,7 @@ export class FakeService implements Services, StoreService, AdminService {
       const index = ++this.#index as LogIndex;
       this.#machine.apply({ index, term: 7 as Term, kind: "command", timeMs: now.timeMs, payload });
     }
-    this.events.onTurn();
+    this.events.onCycle();
     this.onTurn();
   }
 

@@ -18,7 +18,7 @@ import {
   whenEvery,
 } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
-import { Dice } from "../../../sim/nodes/world/dice.ts";
+import { Prng } from "../../../sim/nodes/world/prng.ts";
 import { heavy } from "../../support/heavy.ts";
 
 /** In the order of keys, these are the nearest neighbours of `shop/`. */
@@ -41,10 +41,10 @@ const DIFFERING = ["revision", "createRevision", "modRevision", "firstRevision",
 
 type Call = (kv: Namespace) => Promise<unknown>;
 
-function drawCall(dice: Dice): Call {
-  const [key, other] = [dice.pick(KEYS)!, dice.pick(KEYS)!];
-  const value = dice.pick([1, "shop/a", { key: "shop/a", prefix: "a" }, new Uint8Array([255])])!;
-  const selection = dice.pick<Selection>([
+function drawCall(prng: Prng): Call {
+  const [key, other] = [prng.pick(KEYS)!, prng.pick(KEYS)!];
+  const value = prng.pick([1, "shop/a", { key: "shop/a", prefix: "a" }, new Uint8Array([255])])!;
+  const selection = prng.pick<Selection>([
     {},
     { prefix: key },
     { start: key },
@@ -52,25 +52,25 @@ function drawCall(dice: Dice): Call {
     { start: key, end: other },
     { prefix: key, end: other },
   ])!;
-  const [reverse, prevKv] = [dice.chance(0.5), dice.chance(0.7)];
-  const condition = dice.pick([
+  const [reverse, prevKv] = [prng.chance(0.5), prng.chance(0.7)];
+  const condition = prng.pick([
     when(key).exists(),
     whenEvery(selection).version("<", 2),
     whenCount(selection).is(">", 1),
   ])!;
-  const [first, second, third] = dice.shuffled([
+  const [first, second, third] = prng.shuffled([
     get(key),
     put(other, value, { prevKv }),
     increment(key),
     remove(other, { prevKv }),
     removeAll(selection, { prevKv }),
-    range({ ...selection, reverse, keysOnly: dice.chance(0.3), limit: 3 }),
+    range({ ...selection, reverse, keysOnly: prng.chance(0.3), limit: 3 }),
   ]);
-  if (dice.chance(0.3)) return (kv) => kv.put(key, value);
-  if (dice.chance(0.3)) {
+  if (prng.chance(0.3)) return (kv) => kv.put(key, value);
+  if (prng.chance(0.3)) {
     return (kv) => kv.txn().if(condition).then(first!, second!).else(third!).commit();
   }
-  return dice.pick<Call>([
+  return prng.pick<Call>([
     (kv) => kv.get(key),
     (kv) => kv.delete(key),
     (kv) => kv.increment(key),
@@ -122,20 +122,20 @@ for (const seed of [1, 2, 3]) {
       NAMES,
       async (name) => [shared.namespace(name), await open()],
     );
-    const dice = new Dice(seed, "namespaces");
+    const prng = new Prng(seed, "namespaces");
     const compare = async (pair: readonly Namespace[], call: Call) => {
       const [actual, expected] = await Promise.all(pair.map((kv) => outcomeOf(call(kv))));
       assertEquals(actual, expected, `${call}`);
       return actual!;
     };
-    for (let step = 0; step < STEPS; step++) await compare(dice.pick(pairs)!, drawCall(dice));
+    for (let step = 0; step < STEPS; step++) await compare(prng.pick(pairs)!, drawCall(prng));
     for (const pair of pairs) assert((await compare(pair, historyOf)).includes('"delete"'));
 
     // These come last, because a whole store shows the keys of its locks.
     const held = new Map<Namespace, Claim | null>();
     for (let step = 0; step < 30; step++) {
-      const [name, releases] = [dice.pick(["a", "0/a", "shop/a", ""])!, dice.chance(0.5)];
-      await compare(dice.pick(pairs)!, async (kv) => {
+      const [name, releases] = [prng.pick(["a", "0/a", "shop/a", ""])!, prng.chance(0.5)];
+      await compare(prng.pick(pairs)!, async (kv) => {
         if (releases) await held.get(kv)?.release();
         held.set(kv, await kv.tryLock(name, { ttl: 600 }));
         if (await kv.elected(name) === null) await kv.elect(name, { value: step, ttl: 600 });

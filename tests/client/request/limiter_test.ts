@@ -7,7 +7,7 @@ const sleep = (time: VirtualTime, ms: number) => new Promise<void>((end) => time
 
 Deno.test("a burst that takes longer than the time limit succeeds, in order", async () => {
   const time = new VirtualTime();
-  const limiter = new Limiter({ timers: time, places: 2 });
+  const limiter = new Limiter({ timers: time, slots: 2 });
   const starts = await time.run(
     Promise.all(Array.from({ length: 6 }, () =>
       limiter.run({ timeoutMs: 100 }, async () => {
@@ -21,7 +21,7 @@ Deno.test("a burst that takes longer than the time limit succeeds, in order", as
 
 Deno.test("without progress a waiting call fails in its time, or with its signal", async () => {
   const time = new VirtualTime();
-  const limiter = new Limiter({ timers: time, places: 1 });
+  const limiter = new Limiter({ timers: time, slots: 1 });
   const first = limiter.run({ timeoutMs: Infinity }, () => sleep(time, 500));
   const never = () => Promise.reject(new Error("It has run"));
   const caller = new AbortController();

@@ -42,7 +42,7 @@ kv.watch({ prefix: "" });
 void kv.put("a", 1, { timeoutMs: Infinity });
 const write = await keptBy(() => time.run(kv.put("a", 1, { timeoutMs: 3 })));
 
-const limiter = new Limiter({ timers: time, places: 0 });
+const limiter = new Limiter({ timers: time, slots: 0 });
 const turn = await keptBy(() => time.run(limiter.run({ timeoutMs: 1 }, () => Promise.resolve())));
 
 console.log(JSON.stringify({ retry, write, turn }));

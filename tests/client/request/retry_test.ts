@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { type FailureCode, FAILURES } from "@raftkv/core/api";
 import type { AttemptFailure, RequestKind } from "../../../client/connection/attempt.ts";
-import { decideRetry, shareMsOf } from "../../../client/request/retry.ts";
+import { decideRetry, hedgeDelayMsOf } from "../../../client/request/retry.ts";
 import { backoffMs } from "../../../client/time/backoff.ts";
 
 type Decided = ReturnType<typeof decideRetry>["kind"];
@@ -153,7 +153,7 @@ Deno.test("waits grow to a bound, and chance spreads each over its whole range",
 });
 
 Deno.test("an attempt is alone for a second at least, and never for all of a long time", () => {
-  assertEquals([400, 2_000, 9_000, 3_600_000, Infinity].map(shareMsOf), [
+  assertEquals([400, 2_000, 9_000, 3_600_000, Infinity].map(hedgeDelayMsOf), [
     1_000,
     1_000,
     3_000,

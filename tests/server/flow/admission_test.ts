@@ -1,5 +1,5 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { READ_COST, REQUEST_COST, ROUND_COST, SLICE_COST } from "../../../server/flow/limits.ts";
+import { POLL_COST, READ_COST, REQUEST_COST, SLICE_COST } from "../../../server/flow/limits.ts";
 import { Admission } from "../../../server/flow/mod.ts";
 import { ManualClock } from "../../support/host.ts";
 
@@ -16,7 +16,7 @@ class Subject {
   });
 
   fillRound(): this {
-    for (let cost = 0; cost < ROUND_COST; cost += SLICE_COST) {
+    for (let cost = 0; cost < POLL_COST; cost += SLICE_COST) {
       assertEquals(this.admission.admit(APP, SLICE_COST), null);
     }
     return this;
@@ -95,7 +95,7 @@ Deno.test("more work than a slice has waits for the scheduler, even on an idle n
 Deno.test("a light load never waits, and leaves no timer", () => {
   const { clock, admission } = new Subject();
   for (let count = 0; count < 100; count++) {
-    assertEquals(admission.admit(APP, ROUND_COST / 8), null);
+    assertEquals(admission.admit(APP, POLL_COST / 8), null);
     clock.advance(1);
     assertEquals(clock.timerCount, 0);
   }

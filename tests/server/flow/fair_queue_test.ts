@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import fc from "fast-check";
-import { FairQueue, type Turn } from "../../../server/flow/fair_queue.ts";
+import { type FairItem, FairQueue } from "../../../server/flow/fair_queue.ts";
 
-type Item = Turn & { readonly name: string };
+type Item = FairItem & { readonly name: string };
 
 function turnsOf(items: readonly Item[]): FairQueue<Item> {
   const turns = new FairQueue<Item>();

@@ -5,7 +5,7 @@ import { connect } from "node:http2";
 import { text } from "node:stream/consumers";
 import { PEER_PATH } from "@raftkv/transport";
 import { Credentials } from "../../../server/auth/credentials.ts";
-import { HANDSHAKE_COST, ROUND_COST } from "../../../server/flow/limits.ts";
+import { HANDSHAKE_COST, POLL_COST } from "../../../server/flow/limits.ts";
 import { Admission } from "../../../server/flow/mod.ts";
 import type { IncomingConnection, Resources } from "../../../server/host/host.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
@@ -245,7 +245,7 @@ Deno.test("handshakes begin a few in each round, and their addresses take turns"
   await until("the first round", () => events.length > 0);
   assertEquals(
     events.splice(0),
-    Array(Math.ceil(ROUND_COST / HANDSHAKE_COST)).fill("crowd begins"),
+    Array(Math.ceil(POLL_COST / HANDSHAKE_COST)).fill("crowd begins"),
   );
   runSlice();
   await until("the second round", () => events.length > 0);
@@ -270,7 +270,7 @@ Deno.test("a request does not wait behind the handshakes that have not begun", a
   await using tls = await withCertificates();
   const { host, runSlice } = hostAtRest();
   await using port = serve({ host, credentials: tls.credentials });
-  for (let count = 0; count < 2 * ROUND_COST / HANDSHAKE_COST; count++) {
+  for (let count = 0; count < 2 * POLL_COST / HANDSHAKE_COST; count++) {
     const client = port.clients.use(await rawConnect(port.listener.port));
     await writeAll(client, Uint8Array.of(HANDSHAKE_RECORD));
   }
@@ -347,19 +347,19 @@ Deno.test("beyond a round, a client's requests wait unless cancelled, and a peer
   await client.read(new Uint8Array(1_024));
   const get = (at: number, path: string) =>
     frame(HEADERS, END_STREAM | END_HEADERS, 2 * at + 1, fieldsOf("GET", path));
-  const burst = Array.from({ length: ROUND_COST }, (_, at) => get(at, "/"));
+  const burst = Array.from({ length: POLL_COST }, (_, at) => get(at, "/"));
   await writeAll(client, Uint8Array.from(burst.flat()));
   await until("the burst to fill the round", runSlice);
-  await until("its end", () => (runSlice(), port.seen.paths.length === ROUND_COST));
+  await until("its end", () => (runSlice(), port.seen.paths.length === POLL_COST));
 
-  const reset = frame(RST_STREAM, 0, 2 * ROUND_COST + 1, [0, 0, 0, CANCEL]);
-  const frames = [get(ROUND_COST, "/cancelled"), reset, get(ROUND_COST + 1, "/late")];
+  const reset = frame(RST_STREAM, 0, 2 * POLL_COST + 1, [0, 0, 0, CANCEL]);
+  const frames = [get(POLL_COST, "/cancelled"), reset, get(POLL_COST + 1, "/late")];
   await writeAll(client, Uint8Array.from(frames.flat()));
   peer.send(Uint8Array.of(1));
   await until("the peer's message", () => port.seen.messages === 1);
   await until("the read's turn", runSlice);
-  assertEquals(port.seen.paths.length, ROUND_COST);
+  assertEquals(port.seen.paths.length, POLL_COST);
   await until("the request's turn", runSlice);
-  await until("the request", () => port.seen.paths.length > ROUND_COST);
-  assertEquals(port.seen.paths.slice(ROUND_COST), ["/late"]);
+  await until("the request", () => port.seen.paths.length > POLL_COST);
+  assertEquals(port.seen.paths.slice(POLL_COST), ["/late"]);
 });

@@ -5,7 +5,7 @@ import type { HttpHandler } from "../../../server/listener/message.ts";
 import { Connections } from "../../../server/listener/connection.ts";
 import { Http1Connection } from "../../../server/listener/http1/connection.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
-import { REQUEST_COST, ROUND_COST, SLICE_COST } from "../../../server/flow/limits.ts";
+import { POLL_COST, REQUEST_COST, SLICE_COST } from "../../../server/flow/limits.ts";
 import { Admission } from "../../../server/flow/mod.ts";
 import { AdmittedStream } from "../../../server/listener/admitted_stream.ts";
 import { until } from "../../support/harness/until.ts";
@@ -45,7 +45,7 @@ Deno.test("a client that never has to wait lets other work run", async () => {
   let handledBefore = Infinity;
   systemHost.scheduler.defer(() => handledBefore = handled, "prompt");
   await writesAfter(Array(20).fill(request("GET /").repeat(100)), () => ok(`${handled++}`));
-  assert(handledBefore <= ROUND_COST / REQUEST_COST, `${handledBefore}`);
+  assert(handledBefore <= POLL_COST / REQUEST_COST, `${handledBefore}`);
 });
 
 Deno.test("no response has a header of the one before it", async () => {
@@ -124,5 +124,5 @@ Deno.test("a pipeline of large responses lets other work run after a round", asy
   let handledBefore = Infinity;
   systemHost.scheduler.defer(() => handledBefore = handled, "prompt");
   await writesAfter([request("GET /").repeat(20)], () => ok(`${handled++}`.repeat(70_000)));
-  assertEquals([handledBefore, handled], [1 + ROUND_COST / SLICE_COST, 20]);
+  assertEquals([handledBefore, handled], [1 + POLL_COST / SLICE_COST, 20]);
 });

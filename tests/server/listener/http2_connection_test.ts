@@ -8,7 +8,7 @@ import { connect } from "node:http2";
 import { json } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
 import type { HttpHandler } from "../../../server/listener/message.ts";
-import { REQUEST_COST, ROUND_COST } from "../../../server/flow/limits.ts";
+import { POLL_COST, REQUEST_COST } from "../../../server/flow/limits.ts";
 import { Admission } from "../../../server/flow/mod.ts";
 import { HpackDecoder } from "../../../server/listener/http2/hpack.ts";
 import { Http2Connection } from "../../../server/listener/http2/connection.ts";
@@ -160,7 +160,7 @@ Deno.test("all requests of a burst get their responses, but not in one turn", as
     return echo(request);
   };
   assertEquals((await answersTo([times(300, get)], counting, () => handled === 300)).length, 600);
-  assertEquals(await inFirstTurn.promise, ROUND_COST / REQUEST_COST);
+  assertEquals(await inFirstTurn.promise, POLL_COST / REQUEST_COST);
 });
 
 Deno.test("four large responses are made at a time, and the next when one has left", async () => {

@@ -123,6 +123,6 @@ Deno.test("a node that cannot enable authentication tries once in a heartbeat", 
   const version = { outdatedMembers: () => [] };
   const options = { config: CONFIG, store: { recovered: { entries: [] } } };
   const tasks = new AuthTasks(service as never, version as never, options as never);
-  for (let nowMs = 0; nowMs < 10 * CONFIG.timing.heartbeatMs; nowMs++) tasks.onTurn(nowMs);
+  for (let nowMs = 0; nowMs < 10 * CONFIG.timing.heartbeatMs; nowMs++) tasks.onCycle(nowMs);
   assertEquals(attempts, 10);
 });

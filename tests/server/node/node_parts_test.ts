@@ -30,11 +30,11 @@ Deno.test("a review follows a change at once and else only time, in the order of
   const note = (call: string) => () => void calls.push(call);
   const parts = new NodeParts([
     { review: note("rare") },
-    { onTurn: note("always") },
+    { onCycle: note("always") },
     { review: note("state"), readsState: true },
   ]);
   const callsAt = (nowMs: number, { hasApplied = false, isChanged = false } = {}) => {
-    parts.onTurn({ nowMs, hasApplied, isChanged });
+    parts.onCycle({ nowMs, hasApplied, isChanged });
     return calls.splice(0).join(" ");
   };
   assertEquals(callsAt(0), "rare always state");

@@ -73,7 +73,7 @@ class Harness {
   readonly loop: ReplicaLoop<number>;
   /** Whether the snapshot that is being written is waited for; null if none is. */
   isUrgent: (() => boolean) | null = null;
-  #onTurn = () => {};
+  #onCycle = () => {};
 
   constructor(ids: readonly string[], machine = new JournalMachine(), host = systemHost) {
     const unused = () => Promise.reject(new Error("Not part of this test"));
@@ -122,10 +122,10 @@ class Harness {
       transport,
       host,
       onReply: (reply) => this.replies.push(reply),
-      onTurn: () => this.#onTurn(),
+      onCycle: () => this.#onCycle(),
       onFatal: (error) => {
         this.fatal.push(error);
-        this.#onTurn();
+        this.#onCycle();
       },
     });
   }
@@ -134,7 +134,7 @@ class Harness {
   until(condition: () => boolean): Promise<void> {
     if (condition()) return Promise.resolve();
     return new Promise((resolve) => {
-      this.#onTurn = () => {
+      this.#onCycle = () => {
         if (condition()) resolve();
       };
     });

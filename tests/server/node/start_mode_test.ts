@@ -19,8 +19,8 @@ Deno.test("a node with a log restarts under the id in its directory, whatever th
   const owner = { clusterId: "c", nodeId: "n1.0123abcd" as NodeId };
   for (const flags of [{}, LISTED, { ...LISTED, heal: "on" }, { join: OTHER }]) {
     for (const [joinUrls, origin] of [[null, "founder"], [[OTHER], "joined"]] as const) {
-      const place = { ...owner, origin };
-      assertEquals(modeOf({ owner, joinUrls }, flags), { kind: "restart", owner, place });
+      const identity = { ...owner, origin };
+      assertEquals(modeOf({ owner, joinUrls }, flags), { kind: "restart", owner, identity });
     }
   }
 });

@@ -64,7 +64,7 @@ class Desk {
 
   write(): void {
     this.#log.commit(this.#machine, put("a", "1"));
-    this.#feed.onTurn();
+    this.#feed.onCycle();
   }
 
   stop(): void {

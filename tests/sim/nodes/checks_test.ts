@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { configurationOf, type NodeId, type NodeStatus } from "@raftkv/core/raft";
 import { checkRestored } from "../../../sim/nodes/checks/agreement.ts";
-import { BACKUPS, BackupShelf } from "../../../sim/nodes/checks/backup_shelf.ts";
+import { BackupChecker, BACKUPS } from "../../../sim/nodes/checks/backups.ts";
 import type { Entry } from "../../../sim/nodes/clients/store_client.ts";
 import { type Rule, RULES } from "../../../sim/nodes/rules.ts";
 import { Store } from "../../../sim/nodes/site/store.ts";
@@ -81,8 +81,8 @@ Deno.test("a store awaits one directory for each voter, and none for a stranger"
 
 /** Returns a shelf, and the means to save and delete backups as a node does. */
 function shelfIn(world: World) {
-  const drive = new Drive(world.diceFor("disk"), 0);
-  const shelf = new BackupShelf(world, { name: "m1", drive, store: () => "a store" });
+  const drive = new Drive(world.prngFor("disk"), 0);
+  const shelf = new BackupChecker(world, { name: "m1", drive, store: () => "a store" });
   const nameOf = (revision: number) => `raftkv-time-${revision}-ids.backup`;
   return {
     shelf,

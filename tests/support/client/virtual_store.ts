@@ -55,7 +55,7 @@ export class VirtualStore {
     const options = connectOptionsOf({
       network,
       process,
-      dice: world.diceFor(`program ${++this.#count}`),
+      prng: world.prngFor(`program ${++this.#count}`),
       endpoints: [...members].map(({ url }) => url),
       token: undefined,
       timeoutMs: 10_000,

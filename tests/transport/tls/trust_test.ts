@@ -8,7 +8,7 @@ import { decodePem, parseCertificate } from "../../../transport/tls/certificate.
 import { fieldsOf } from "../../../transport/tls/der.ts";
 import { SEARCH_LIMITS } from "../../../transport/tls/path_search.ts";
 import { peerChainOf } from "../../../transport/tls/peer_chain.ts";
-import { Trust, VERDICTS_MAX } from "../../../transport/tls/trust.ts";
+import { DECISIONS_MAX, Trust } from "../../../transport/tls/trust.ts";
 import { heavy } from "../../support/heavy.ts";
 
 const ca = createAuthority();
@@ -57,9 +57,9 @@ Deno.test("a verdict for one role or host does not count for another", () => {
 heavy.test("the remembered verdicts are bounded, and a stranger adds none", () => {
   const trust = new Trust(cert);
   reasonOf(trust, [root]);
-  assertEquals(trust.counts.verdicts, 0);
-  for (let at = 0; at <= VERDICTS_MAX; at++) reasonOf(trust, [leaf, utf8(`${at}`)]);
-  assertEquals(trust.counts.verdicts, VERDICTS_MAX);
+  assertEquals(trust.counts.decisions, 0);
+  for (let at = 0; at <= DECISIONS_MAX; at++) reasonOf(trust, [leaf, utf8(`${at}`)]);
+  assertEquals(trust.counts.decisions, DECISIONS_MAX);
 });
 
 Deno.test("a check that throws refuses", () => {

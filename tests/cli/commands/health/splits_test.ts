@@ -1,7 +1,7 @@
 // What `raftkv health` asks and concludes if the nodes name several stores or leaders.
 
 import { assertEquals, assertMatch } from "@std/assert";
-import { judge, survey, type Verdict } from "@raftkv/cli/internal";
+import { type HealthReport, judge, survey } from "@raftkv/cli/internal";
 import { type Client, KvError } from "@raftkv/client";
 import { withoutUnusedEndpoints } from "../../../../cli/commands/health/survey.ts";
 
@@ -47,7 +47,7 @@ function clientOf(nodeId: string, node: Node): Client {
 async function verdictOn(
   nodes: Record<string, Node>,
   given = Object.keys(nodes),
-): Promise<Verdict> {
+): Promise<HealthReport> {
   const clients = new Map(
     Object.entries(nodes).map(([id, node]) => [urlOf(id), clientOf(node.id ?? id, node)]),
   );

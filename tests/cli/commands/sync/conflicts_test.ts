@@ -120,7 +120,7 @@ Deno.test("the undo of a large sync warns of what others wrote between its trans
     const warningSince = (to: number) =>
       undoWarning(context.client, {
         plan,
-        synced: { written: 200, to, until, hasCoauthor: false, last },
+        synced: { written: 200, to, until, hasOtherWriter: false, last },
       });
     assertMatch(await warningSince(plan.revision) ?? "", /others wrote meanwhile: theirs$/);
     assertEquals(await warningSince(plan.revision + 1), null);

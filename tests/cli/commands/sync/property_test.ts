@@ -42,24 +42,24 @@ class Round {
   constructor(job: Job, prefix: string) {
     this.#job = job;
     this.#prefix = prefix;
-    const length = job.dice.chance(0.5) ? FEW_KEYS : MANY_KEYS;
+    const length = job.prng.chance(0.5) ? FEW_KEYS : MANY_KEYS;
     this.#keys = Array.from({ length }, (_, at) => prefix + `${at}`.padStart(3, "0"));
   }
 
   /** Runs the race and judges it. Returns how each sync has ended. */
   async run(): Promise<string[]> {
-    const { dice } = this.#job;
+    const { prng } = this.#job;
     const start = await this.#retry(async (kv) => {
       const to = this.#keys.map((key) => ({ key, raw: rawJson('"base"') }));
       return (await kv.applyRollback(await kv.planRollback({ prefix: this.#prefix, to }))).revision;
     });
-    const isAlone = dice.chance(0.25);
+    const isAlone = prng.chance(0.25);
     const first = this.#goal("first");
-    const goals = isAlone ? [first] : [first, dice.chance(0.2) ? first : this.#goal("second")];
+    const goals = isAlone ? [first] : [first, prng.chance(0.2) ? first : this.#goal("second")];
     const [outcomes] = await Promise.all([
-      Promise.all(goals.map((goal) => this.#sync(goal, !isAlone && dice.chance(0.25)))),
+      Promise.all(goals.map((goal) => this.#sync(goal, !isAlone && prng.chance(0.25)))),
       this.#writeBeside({ isAlone }),
-      !isAlone && dice.chance(0.3) && this.#killLeader(),
+      !isAlone && prng.chance(0.3) && this.#killLeader(),
     ]);
     const states = await this.#statesFrom(start);
     for (const outcome of outcomes) judge(outcome, states);
@@ -71,14 +71,14 @@ class Round {
 
   /** Returns a source that changes or drops some keys, and keeps the others. */
   #goal(value: string): SyncGoal {
-    const { dice } = this.#job;
-    const share = dice.pick([1 / this.#keys.length, 0.3, 0.7])!;
-    const entries = this.#keys.filter(() => !dice.chance(share / 4))
-      .map((key) => ({ key, raw: rawJson(JSON.stringify(dice.chance(share) ? value : "base")) }));
+    const { prng } = this.#job;
+    const share = prng.pick([1 / this.#keys.length, 0.3, 0.7])!;
+    const entries = this.#keys.filter(() => !prng.chance(share / 4))
+      .map((key) => ({ key, raw: rawJson(JSON.stringify(prng.chance(share) ? value : "base")) }));
     const leavesOut = (key: string) => key.endsWith(".local");
     return {
       source: { prefix: this.#prefix, entries, emptyFolders: [], warnings: [], leavesOut },
-      mayDelete: dice.chance(0.7),
+      mayDelete: prng.chance(0.7),
     };
   }
 
@@ -94,7 +94,7 @@ class Round {
       const { phases } = await forecastOf(plan, { client, check });
       await this.#pause();
       const interrupt = () => context.stop("interrupt");
-      if (isInterrupted) this.#job.site.world.queue.after(this.#job.dice.between(5, 60), interrupt);
+      if (isInterrupted) this.#job.site.world.queue.after(this.#job.prng.between(5, 60), interrupt);
       return await new SyncWriter(invocation, { client, plan }).write(phases).catch((error) => {
         if (!(error instanceof CommandFailure || error instanceof KvError)) throw error;
         return /asked to stop/.test(error.message) ? "interrupted" : error.code;
@@ -105,20 +105,20 @@ class Round {
 
   /** Writes keys that a sync leaves alone, and in a race also those of its source, and new ones. */
   async #writeBeside({ isAlone }: { readonly isAlone: boolean }): Promise<void> {
-    const { dice, operator } = this.#job;
+    const { prng, operator } = this.#job;
     const harmless = [
       (kv: Client) => kv.put(`${this.#prefix}a.local`, "theirs"),
       (kv: Client) => kv.put(`${this.#prefix}leased`, "theirs", { ttl: 3_600 }),
     ];
     const harmful = [
-      (kv: Client) => kv.put(dice.pick(this.#keys)!, "theirs"),
-      (kv: Client) => kv.delete(dice.pick(this.#keys)!),
+      (kv: Client) => kv.put(prng.pick(this.#keys)!, "theirs"),
+      (kv: Client) => kv.delete(prng.pick(this.#keys)!),
       (kv: Client) => kv.put(`${this.#prefix}new`, "theirs"),
     ];
     const writes: ((kv: Client) => Promise<unknown>)[] = [...harmless, ...isAlone ? [] : harmful];
-    for (let left = dice.between(0, 5); left > 1; left--) {
+    for (let left = prng.between(0, 5); left > 1; left--) {
       await this.#pause();
-      await operator.command(dice.pick(writes)!);
+      await operator.command(prng.pick(writes)!);
     }
   }
 
@@ -151,7 +151,7 @@ class Round {
   }
 
   #pause(): Promise<void> {
-    return this.#job.site.world.sleep(this.#job.dice.logUniform(1, 200));
+    return this.#job.site.world.sleep(this.#job.prng.logUniform(1, 200));
   }
 
   #retry<T>(work: (kv: Client) => Promise<T>): Promise<T> {
