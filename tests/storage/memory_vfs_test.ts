@@ -90,7 +90,7 @@ Deno.test("chance keeps, loses and tears un-synced writes at sector ends", async
   assertEquals([...seen].sort(), ["000", "001", "010", "011", "100", "101", "110", "111"]);
 });
 
-Deno.test("what a power cut could take something of is named: content, a name, a new name", async () => {
+Deno.test("a file is listed as unsynced until its creation, content and rename are durable", async () => {
   const vfs = new MemoryVfs();
   const directory = await vfs.createDirectory("d");
   const file = await directory.create("f");

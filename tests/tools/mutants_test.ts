@@ -1,5 +1,5 @@
 // The mutants must fit the code at any time, and their killers must exist. That each is killed
-// takes many minutes: `deno task stress mutants`; the gate tries another tenth each day.
+// takes many minutes: `deno task stress mutants`; the gate runs none of them.
 
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { choose, tenthOf } from "../../tools/mutants/choice.ts";

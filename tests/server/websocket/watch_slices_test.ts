@@ -97,7 +97,7 @@ async function deleteThousands(service: FakeService): Promise<number> {
 }
 
 for (const accept of ["text/event-stream", "application/x-ndjson"]) {
-  Deno.test(`a stream of ${accept} tells thousands of deletions whole, some in a turn`, async () => {
+  Deno.test(`a stream of ${accept} builds one message of thousands of deletions in slices`, async () => {
     const { service, request } = appUnderTest();
     const revision = await deleteThousands(service);
     using _ = spendBudget();
