@@ -3,7 +3,7 @@
 // and then undo themselves.
 
 import { USER_ADDRESSES } from "./clients/virtual_user.ts";
-import type { Happening } from "./plan.ts";
+import type { Feature } from "./plan.ts";
 import type { Machine } from "./site/machine.ts";
 import type { VirtualCluster } from "./site/virtual_cluster.ts";
 import type { Prng } from "./world/prng.ts";
@@ -13,7 +13,7 @@ import type { Cut } from "./world/network.ts";
 import { Socket } from "./world/socket.ts";
 
 /** A kind of fault. */
-export interface Fault extends Happening {
+export interface Fault extends Feature {
   /** Injects one fault that involves the target machine. Resolves when its work is done. */
   cause(site: VirtualCluster, target: Target): Promise<void>;
 }

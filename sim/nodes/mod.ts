@@ -7,13 +7,13 @@
  */
 
 export { LIVENESS_MARKS, MACHINE_MARKS, MARKS } from "./rules.ts";
-export { HAPPENINGS, planOf, runSeed } from "./run.ts";
+export { FEATURES, planOf, runSeed } from "./run.ts";
 export type { RunOptions } from "./storm.ts";
 export {
-  HAPPENINGS as MACHINE_HAPPENINGS,
+  FEATURES as MACHINE_FEATURES,
   planOf as machinePlanOf,
   runSeed as runMachineSeed,
 } from "./program/run.ts";
 export { planOf as livenessPlanOf, runSeed as runLivenessSeed } from "./liveness/run.ts";
-export { HAPPENINGS as LIVENESS_HAPPENINGS } from "./liveness/slowness.ts";
-export { describePlan, type Happening, type Plan } from "./plan.ts";
+export { FEATURES as LIVENESS_FEATURES } from "./liveness/slowness.ts";
+export { describePlan, type Feature, type Plan } from "./plan.ts";

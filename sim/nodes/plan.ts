@@ -43,14 +43,15 @@ export interface Plan {
   readonly procedureMs: number;
   /** The length of the storm, during which new faults and procedures begin. */
   readonly stormMs: number;
-  /** The names of all happenings that this run allows, including those that are not faults. */
+  /** The names of all features that this run allows, including those that are not faults. */
   readonly faults: readonly string[];
 }
 
 /**
  * An optional part of a run, such as a fault, an operator's procedure, a disaster or a workload.
+ * Each seed enables a random subset of them, as in swarm testing.
  */
-export interface Happening {
+export interface Feature {
   /** The name that `--only` and `--without` take. */
   readonly name: string;
   /** The description in the help text of the command. */
@@ -60,12 +61,12 @@ export interface Happening {
 }
 
 /**
- * Draws the plan of a seed. The limits remove happenings or shorten the storm, and change none of
+ * Draws the plan of a seed. The limits remove features or shorten the storm, and change none of
  * the other choices.
  */
 export function drawPlan(
   seed: number,
-  happenings: readonly Happening[],
+  features: readonly Feature[],
   { without = [], stormMsMax = Infinity }: PlanLimits,
 ): Plan {
   const prng = new Prng(seed, "plan");
@@ -73,8 +74,8 @@ export function drawPlan(
     .filter((version) => version >= STATE_VERSIONS.extended && version < STATE_VERSIONS.latest);
   const size = prng.pick([1, 3, 3, 3, 3, 3, 3, 4, 5, 5])!;
   const founders = new Prng(seed, "growth").chance(0.3) ? 1 : size;
-  // Each happening has its own generator, so adding one does not shift the other draws of a seed.
-  const drawn = happenings.filter(({ name, share }) => new Prng(seed, name).chance(share)).map((
+  // Each feature has its own generator, so adding one does not shift the other draws of a seed.
+  const drawn = features.filter(({ name, share }) => new Prng(seed, name).chance(share)).map((
     { name },
   ) => name);
   return {

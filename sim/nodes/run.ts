@@ -30,7 +30,7 @@ import { MISTAKES } from "./operator/mistakes.ts";
 import { CATCH_UP_MS_MAX, SLOW_CATCH_UP } from "./operator/slow_catch_up.ts";
 import { SLOW_READERS } from "./operator/slow_readers.ts";
 import { SMALLER_HOSTS } from "./operator/smaller_hosts.ts";
-import { drawPlan, type Happening, type Plan } from "./plan.ts";
+import { drawPlan, type Feature, type Plan } from "./plan.ts";
 import { GUARDED_STORE, STORE } from "./site/application.ts";
 import { VirtualCluster } from "./site/virtual_cluster.ts";
 import { reportOf, type RunOptions, Storm } from "./storm.ts";
@@ -55,7 +55,7 @@ const LAST_PROCEDURES = [
 ];
 
 /** Everything that the plan of a run may allow. */
-export const HAPPENINGS: readonly Happening[] = [
+export const FEATURES: readonly Feature[] = [
   ...FAULTS,
   ...PROCEDURES,
   ...DISASTERS,
@@ -69,7 +69,7 @@ export const HAPPENINGS: readonly Happening[] = [
 
 /** Returns the plan of a seed. */
 export function planOf(seed: number, limits: PlanLimits = {}): Plan {
-  return drawPlan(seed, HAPPENINGS, limits);
+  return drawPlan(seed, FEATURES, limits);
 }
 
 /** Runs one seed. A violated invariant is returned in the report, and is not thrown. */

@@ -17,7 +17,7 @@ import { checkMajority } from "./checks/majority.ts";
 import { causeFault, FAULTS } from "./faults.ts";
 import { grow } from "./operator/members.ts";
 import { type Job, Operator, type Procedure } from "./operator/operator.ts";
-import { describePlan, type Happening, type Plan } from "./plan.ts";
+import { describePlan, type Feature, type Plan } from "./plan.ts";
 import type { VirtualCluster } from "./site/virtual_cluster.ts";
 import type { Prng } from "./world/prng.ts";
 import type { World } from "./world/world.ts";
@@ -202,8 +202,8 @@ export class Storm {
     this.#world.fail("procedure", lines.join("\n"));
   }
 
-  /** Returns the given happenings that the plan of this run allows. */
-  planned<T extends Happening>(happenings: readonly T[]): readonly T[] {
-    return happenings.filter(({ name }) => this.#site.plan.faults.includes(name));
+  /** Returns the given features that the plan of this run allows. */
+  planned<T extends Feature>(features: readonly T[]): readonly T[] {
+    return features.filter(({ name }) => this.#site.plan.faults.includes(name));
   }
 }

@@ -20,14 +20,14 @@
 //   majority.
 
 import { replace } from "../operator/members.ts";
-import type { Happening } from "../plan.ts";
+import type { Feature } from "../plan.ts";
 import type { Storm } from "../storm.ts";
 import { LEARN_MS, Specialists } from "../workloads/specialists.ts";
 import type { VirtualLoad } from "./load.ts";
 import { judgeError, type VirtualUser } from "./virtual_user.ts";
 
 /** The two ways in which the specialists lose their nodes. */
-export const FAILOVERS: readonly Happening[] = [
+export const FAILOVERS: readonly Feature[] = [
   {
     name: "failover",
     what: "programs with one kind of call live through the storm, and then lose their first node",

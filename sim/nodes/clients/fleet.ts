@@ -27,7 +27,7 @@ import { checkStates, describeState } from "../checks/mirrors.ts";
 import { describeRows, PrefixHistory, type Row } from "../checks/prefix_history.ts";
 import { RegistrationChecker } from "../checks/registrations.ts";
 import type { Operator } from "../operator/operator.ts";
-import type { Happening } from "../plan.ts";
+import type { Feature } from "../plan.ts";
 import type { Rule } from "../rules.ts";
 import type { Store } from "../site/store.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
@@ -38,7 +38,7 @@ import { connectOptionsOf } from "./native_client.ts";
 import { judgeError, USER_ADDRESSES } from "./virtual_user.ts";
 
 /** The entry by which the plan of a run enables the fleet. */
-export const FLEET: Happening = {
+export const FLEET: Feature = {
   name: "fleet",
   what: "services mirror a prefix and register their keys, while somebody meddles with those",
   share: 0.12,

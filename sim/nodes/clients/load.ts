@@ -18,7 +18,7 @@
 //   clock may run that much too fast.
 
 import type { Job } from "../operator/operator.ts";
-import type { Happening } from "../plan.ts";
+import type { Feature } from "../plan.ts";
 import type { Rule } from "../rules.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import type { Load } from "../storm.ts";
@@ -42,7 +42,7 @@ import { judgeError, VirtualUser, type VirtualUserOptions } from "./virtual_user
 const ALWAYS: readonly string[] = ["numbers", "locks"];
 
 /** The workloads that a plan may have. With `access`, all clients need tokens. */
-export const OPTIONAL_WORKLOADS: readonly Happening[] = Object.keys(WORKLOADS)
+export const OPTIONAL_WORKLOADS: readonly Feature[] = Object.keys(WORKLOADS)
   .filter((name) => !ALWAYS.includes(name))
   .map((name) => ({
     name,

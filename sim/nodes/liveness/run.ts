@@ -46,7 +46,7 @@ import { World } from "../world/world.ts";
 import { checkFlood } from "./flood.ts";
 import { Programs } from "./programs.ts";
 import { sendRequests } from "./requests.ts";
-import { HAPPENINGS, Slowness } from "./slowness.ts";
+import { FEATURES, Slowness } from "./slowness.ts";
 import { Waiters } from "./waiters.ts";
 
 /** The time that a DNS lookup waits for a dead name server. */
@@ -60,7 +60,7 @@ const STEP_MS = 600;
 
 /** Returns the plan of a seed. */
 export function planOf(seed: number, limits: PlanLimits = {}): Plan {
-  const plan = drawPlan(seed, HAPPENINGS, limits);
+  const plan = drawPlan(seed, FEATURES, limits);
   return {
     ...plan,
     founders: plan.founders + plan.joiners,

@@ -2,12 +2,12 @@
 // is a majority of the machines, or all of them, and stays within the limits of docs/guarantees.md.
 // The other machines may be far slower, hang or die.
 
-import type { Happening } from "../plan.ts";
+import type { Feature } from "../plan.ts";
 import type { Machine } from "../site/machine.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 
 /** Everything that the plan of a run may allow. */
-export const HAPPENINGS: readonly Happening[] = [
+export const FEATURES: readonly Feature[] = [
   { name: "slow-disks", what: "syncs in the core take up to 1.5 s", share: 0.75 },
   { name: "equal-disks", what: "all disks of the core are equally slow", share: 0.5 },
   { name: "slow-links", what: "round trips in the core take up to 300 ms", share: 0.5 },

@@ -21,7 +21,7 @@ import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { basename } from "node:path/posix";
 import { BACKUPS, ROTATION_MS } from "../checks/backups.ts";
 import { noResponse } from "../clients/store_client.ts";
-import type { Happening } from "../plan.ts";
+import type { Feature } from "../plan.ts";
 import { advisedBackupIn, runHealth } from "./health.ts";
 import { inspectBackup, saveBackup } from "./maintenance.ts";
 import { bringBack } from "./mistakes.ts";
@@ -31,7 +31,7 @@ import { loseData, shutDown } from "./repair.ts";
 import { chooseScheduled, restoreAll } from "./restore.ts";
 
 /** The loss of a store whose members agree, and the procedure that leads to the next store. */
-export interface Disaster extends Happening {
+export interface Disaster extends Feature {
   /**
    * Resolves once the new store's members run, to the last revision that it has kept of the old
    * one.

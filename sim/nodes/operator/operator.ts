@@ -10,7 +10,7 @@ import type { MembersAnswer } from "@raftkv/core/api";
 import { connectOptionsOf } from "../clients/native_client.ts";
 import { type PlainClient, plainClientOf } from "../clients/plain_client.ts";
 import { Failure, type Program } from "../clients/store_client.ts";
-import type { Happening } from "../plan.ts";
+import type { Feature } from "../plan.ts";
 import type { Machine } from "../site/machine.ts";
 import type { VirtualCluster } from "../site/virtual_cluster.ts";
 import type { Prng } from "../world/prng.ts";
@@ -18,7 +18,7 @@ import { HttpClient } from "../world/fetch.ts";
 import { Process } from "../world/process.ts";
 
 /** A procedure of the manual. */
-export interface Procedure extends Happening {
+export interface Procedure extends Feature {
   /** The sum of its fixed pauses, which do not count against its time limit. */
   readonly pausesMs?: number;
   /** Runs the procedure. It does nothing if the state of the cluster does not allow it. */

@@ -18,7 +18,7 @@ import { MEMBER_PROCEDURES } from "../operator/members.ts";
 import type { Job } from "../operator/operator.ts";
 import { shutDown } from "../operator/repair.ts";
 import { restoreAll } from "../operator/restore.ts";
-import { drawPlan, type Happening, type Plan } from "../plan.ts";
+import { drawPlan, type Feature, type Plan } from "../plan.ts";
 import { VirtualCluster } from "../site/virtual_cluster.ts";
 import { reportOf, type RunOptions, Storm } from "../storm.ts";
 import { World } from "../world/world.ts";
@@ -31,20 +31,20 @@ import { RELEASE_PROCEDURES } from "./releases.ts";
 const SHARED_PROCEDURES = [...MEMBER_PROCEDURES, ...MAINTENANCE_PROCEDURES, DAMAGED_DISK]
   .filter(({ name }) => name !== "quota");
 
-const RESTORE: Happening = {
+const RESTORE: Feature = {
   name: "restore",
   what: "all members lose their data, and restore a backup",
   share: 0.25,
 };
 
-const LOST_STATE: Happening = {
+const LOST_STATE: Feature = {
   name: "lost-state",
   what: "the program loses its state, goes on under faults, and is corrected",
   share: 0.25,
 };
 
 /** Everything that the plan of a run may allow. */
-export const HAPPENINGS: readonly Happening[] = [
+export const FEATURES: readonly Feature[] = [
   ...FAULTS,
   ...SHARED_PROCEDURES,
   ...RELEASE_PROCEDURES,
@@ -54,7 +54,7 @@ export const HAPPENINGS: readonly Happening[] = [
 
 /** Returns the plan of a seed. */
 export function planOf(seed: number, limits: PlanLimits = {}): Plan {
-  return drawPlan(seed, HAPPENINGS, limits);
+  return drawPlan(seed, FEATURES, limits);
 }
 
 /** Runs one seed. A violated invariant is returned in the report, and is not thrown. */
