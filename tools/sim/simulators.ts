@@ -44,7 +44,7 @@ export const SIMULATORS: Readonly<Record<SimulatorName, Simulator>> = {
     runSeed: (seed, options) => runSeed(seed, { workload: KV, ...options }),
   },
   nodes: {
-    faults: nodes.HAPPENINGS,
+    faults: nodes.FEATURES,
     marks: nodes.MARKS,
     answeredMeanMin: 50,
     planOf: nodes.planOf,
@@ -52,7 +52,7 @@ export const SIMULATORS: Readonly<Record<SimulatorName, Simulator>> = {
     runSeed: nodes.runSeed,
   },
   machine: {
-    faults: nodes.MACHINE_HAPPENINGS,
+    faults: nodes.MACHINE_FEATURES,
     marks: nodes.MACHINE_MARKS,
     answeredMeanMin: 30,
     planOf: nodes.machinePlanOf,
@@ -60,7 +60,7 @@ export const SIMULATORS: Readonly<Record<SimulatorName, Simulator>> = {
     runSeed: nodes.runMachineSeed,
   },
   liveness: {
-    faults: nodes.LIVENESS_HAPPENINGS,
+    faults: nodes.LIVENESS_FEATURES,
     marks: nodes.LIVENESS_MARKS,
     answeredMeanMin: 50,
     planOf: nodes.livenessPlanOf,
