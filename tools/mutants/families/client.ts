@@ -142,7 +142,7 @@ export const CLIENT: readonly Mutant[] = [
   {
     row: "own 264",
     bug: "a client leaves a store that has a quorum",
-    file: "client/nodes/succession.ts",
+    file: "client/nodes/store_monitor.ts",
     anchor: "read !== null && showsNoQuorum(read)",
     replacement: "read !== null || showsNoQuorum(read!)",
     killer: {

@@ -44,7 +44,7 @@ export const OVERLOAD: readonly Mutant[] = [
     row: "own 424",
     bug: "renewals wait for a commit",
     file: "server/flow/write_queue.ts",
-    anchor: "this.#renewals.renewAllowance();",
+    anchor: "this.#renewals.forgetUnderWay();",
     replacement: "",
     killer: { harness: "test", file: ORDER, name: "renewals go on while a leader commits nothing" },
   },
@@ -140,7 +140,7 @@ export const OVERLOAD: readonly Mutant[] = [
     replacement: "return true;",
     also: [{
       file: "server/flow/admission.ts",
-      anchor: "&& this.#roundCost < ROUND_COST && cost <= SLICE_COST",
+      anchor: "&& this.#pollCost < POLL_COST && cost <= SLICE_COST",
       replacement: "",
     }],
     killer: livenessSeeds(["I90"], { only: ["overload"] }),

@@ -173,7 +173,7 @@ export const PATIENCE: readonly Mutant[] = [
     row: "own 461",
     bug: "a client dials a proxy without a pause while no node has a leader",
     file: "client/connection/socket_channel.ts",
-    anchor: "restMs(++this.#search.dials + 1, random())",
+    anchor: "redialDelayMs(++this.#search.dials + 1, random())",
     replacement: "++this.#search.dials",
     killer: {
       harness: "test",

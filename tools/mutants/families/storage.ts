@@ -62,8 +62,8 @@ export const STORAGE: readonly Mutant[] = [
     row: "S5",
     bug: "a torn write keeps the node from starting",
     file: "storage/recovery/recovery_rules.ts",
-    anchor: 'verdict: { action: "truncate" },',
-    replacement: 'verdict: { action: "refuse", as: "damaged", reason: "Torn" },',
+    anchor: 'decision: { action: "truncate" },',
+    replacement: 'decision: { action: "refuse", as: "damaged", reason: "Torn" },',
     killer: CRASHES,
   },
   {
@@ -171,8 +171,8 @@ export const STORAGE: readonly Mutant[] = [
     row: "S10",
     bug: "a lost last segment looks like a crash in a rotation",
     file: "storage/recovery/recovery_rules.ts",
-    anchor: 'verdict: { action: "refuse", as: "lost", reason: "The segment after it is missing" }',
-    replacement: 'verdict: { action: "keep" }',
+    anchor: 'decision: { action: "refuse", as: "lost", reason: "The segment after it is missing" }',
+    replacement: 'decision: { action: "keep" }',
     killer: {
       harness: "test",
       file: "storage/corruption_sweep_test.ts",
@@ -262,8 +262,8 @@ export const STORAGE: readonly Mutant[] = [
     row: "S16",
     bug: "a crash in an installation leaves the old log in force behind the new snapshot",
     file: "storage/recovery/recovery_rules.ts",
-    anchor: 'verdict: { action: "replace" }',
-    replacement: 'verdict: { action: "use" }',
+    anchor: 'decision: { action: "replace" }',
+    replacement: 'decision: { action: "use" }',
     killer: CRASHES,
   },
   {
@@ -311,8 +311,8 @@ export const STORAGE: readonly Mutant[] = [
     row: "S21",
     bug: "a snapshot older than the log's beginning is taken for the state there",
     file: "storage/recovery/recovery_rules.ts",
-    anchor: '"sound", place: "below" },\n    verdict: { action: "pass" }',
-    replacement: '"sound", place: "below" },\n    verdict: { action: "use" }',
+    anchor: '"sound", place: "below" },\n    decision: { action: "pass" }',
+    replacement: '"sound", place: "below" },\n    decision: { action: "use" }',
     killer: {
       harness: "test",
       file: "storage/corruption_test.ts",
@@ -323,8 +323,9 @@ export const STORAGE: readonly Mutant[] = [
     row: "S22",
     bug: "a broken stub of a snapshot keeps the node from starting",
     file: "storage/recovery/recovery_rules.ts",
-    anchor: 'when: { content: "unreadable" },\n    verdict: { action: "skip" },',
-    replacement: 'when: { content: "unreadable" },\n    verdict: { action: "refuse", reason: "" },',
+    anchor: 'when: { content: "unreadable" },\n    decision: { action: "skip" },',
+    replacement:
+      'when: { content: "unreadable" },\n    decision: { action: "refuse", reason: "" },',
     killer: { harness: "test", file: "storage/corruption_sweep_test.ts", name: "an end, anywhere" },
   },
   {
