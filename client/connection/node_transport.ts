@@ -1,4 +1,4 @@
-// HTTPS with certificates of the program's own in Node, whose `fetch` takes none.
+// HTTPS in Node with a private CA or a client certificate. Node's `fetch` has no option for those.
 
 import type { TlsOptions } from "./tls_options.ts";
 import type { Lookups } from "./lookups.ts";

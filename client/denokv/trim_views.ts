@@ -1,10 +1,10 @@
 // V8 serializes the whole buffer behind a typed array. Behind a small `Buffer` is a pool that holds
-// other data of the process. So each view of only a part of its buffer is copied first.
+// other data of the process. So the codec clones a value, trims the views of the clone, and stores that.
 
 import { types } from "node:util";
 
 /**
- * Replaces the views in a deserialized value that show only a part of their buffer. A buffer that the
+ * Replaces the views in a cloned value that show only a part of their buffer. A buffer that the
  * value also holds as a whole stays shared. Changes the value, and returns it.
  */
 export function trimViews(value: unknown): unknown {

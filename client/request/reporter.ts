@@ -5,15 +5,15 @@ import type { AttemptFailure } from "../connection/attempt.ts";
 import { KvError } from "../kv_error.ts";
 import type { Timers } from "../time/timers.ts";
 
-/** A wait that is longer than an ordinary failover. */
+/** The client reports no shorter wait, so that an ordinary failover stays quiet. */
 export const QUIET_MS = 3_000;
 /** A cause that has not recurred for this time is over. It exceeds the pauses of every retry. */
 const FORGET_MS = 60_000;
 
-/** The words of Deno and of Node for a plain response to a TLS handshake. */
+/** The error messages of Deno and Node when HTTPS reaches a port without TLS. */
 const NOT_TLS = /InvalidContentType|wrong version number/;
 
-/** Called with a failure that a call outlasts, and the time for which that call has waited. */
+/** Called with the failure of a call that keeps retrying, and the time for which that call has waited. */
 export type OnWait = (cause: KvError, waitedMs: number) => void;
 
 /** The ways in which the parts of a client reach its `onError`. */
@@ -22,7 +22,7 @@ export interface Reporter {
   readonly onWait: OnWait | undefined;
   /** Tells of a failure of a mirror or a registration, at once. */
   readonly report: (error: Error) => void;
-  /** Prints the cause of a long wait. Undefined with `onError`, which has heard it by then. */
+  /** Prints the cause of a long wait. Undefined with `onError`, since `onWait` has reported it. */
   readonly warn: ((error: Error) => void) | undefined;
 }
 
@@ -31,9 +31,10 @@ export function reporterOf(timers: Timers, onError?: (error: Error) => void): Re
   /** The last time of each cause, oldest first. */
   const seen = new Map<string, number>();
   const tell = async (error: Error) => {
-    // Times, ports and the numbers of hosts do not make another cause. Those in a key do.
-    const isOfKey = !(error instanceof KvError) || error.code === "precondition_failed";
-    const cause = isOfKey ? error.message : error.message.replace(/\d+/g, "");
+    // Messages that differ only in a time, a port or an address count as one cause. But two keys may
+    // differ only in a digit, so a message that may name a key is compared whole.
+    const mayNameKey = !(error instanceof KvError) || error.code === "precondition_failed";
+    const cause = mayNameKey ? error.message : error.message.replace(/\d+/g, "");
     const nowMs = timers.nowMs();
     for (const [each, seenMs] of seen) {
       if (nowMs - seenMs <= FORGET_MS) break;
@@ -46,7 +47,7 @@ export function reporterOf(timers: Timers, onError?: (error: Error) => void): Re
       if (onError === undefined) console.warn(`RaftKV: ${error.message}`);
       else await onError(error);
     } catch {
-      // The call that waits must go on.
+      // An error in `onError` must not end the waiting call.
     }
   };
   return {
@@ -82,7 +83,7 @@ export function causeOf(endpoint: string, failure: AttemptFailure): KvError {
   return new KvError(`Cannot use ${endpoint}: ${failure.message}${hint}`, detail);
 }
 
-/** Whether a failure passes by itself. A key that is taken does so only if somebody acts. */
+/** Whether a failure is transient. A conflict over a key is not: somebody must resolve it. */
 function isOutage(error: Error): boolean {
   return error instanceof KvError && error.code !== "precondition_failed" &&
     (error.retryable || error.code === "session_expired");

@@ -22,7 +22,7 @@ export interface DefinedStateMachine<State, Command, Result, Query, Answer> {
   /**
    * Converts a command into the bytes of its log entry, under version 1 if no other is given.
    *
-   * @throws {TypeError} if JSON cannot express the command, or would empty a part such as a `Set`
+   * @throws {TypeError} if JSON cannot express the command, or would turn a `Set` or the like into `{}`
    */
   encode(command: Command, options?: { readonly version?: number }): Uint8Array;
   /** Creates an instance with the initial state, for a node or for the simulator. */
@@ -60,6 +60,7 @@ export interface RunningMachine<State, Result, Query, Answer>
 export function defineStateMachine<State, Command, Result, Query = void, Answer = State>(
   definition: StateMachineDefinition<State, Command, Result, Query, Answer>,
 ): DefinedStateMachine<State, Command, Result, Query, Answer> {
+  // This throws if the versions are invalid.
   declaredVersionsOf(definition);
   return {
     encode(command, { version = 1 } = {}) {

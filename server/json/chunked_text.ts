@@ -4,13 +4,13 @@
 import { STEP_WORK, type Steps } from "../steps.ts";
 
 /** The steps that write a text. */
-export type TextChunks = Steps<string>;
+export type TextSteps = Steps<string>;
 
 /** A text, or the generator that writes the rest of it. */
-export type ChunkedText = string | TextChunks;
+export type ChunkedText = string | TextSteps;
 
 /** Starts to write a text. A short one is complete at once. */
-export function startText(slices: TextChunks): ChunkedText {
+export function startText(slices: TextSteps): ChunkedText {
   const first = slices.next();
   return first.done === true ? first.value : slices;
 }
@@ -22,7 +22,7 @@ export function enclosed(text: ChunkedText, ends: Ends): ChunkedText {
   return typeof text === "string" ? ends[0] + text + ends[1] : enclosedChunks(text, ends);
 }
 
-function* enclosedChunks(text: TextChunks, [before, after]: Ends): TextChunks {
+function* enclosedChunks(text: TextSteps, [before, after]: Ends): TextSteps {
   return before + (yield* text) + after;
 }
 
@@ -30,7 +30,7 @@ function* enclosedChunks(text: TextChunks, [before, after]: Ends): TextChunks {
 export function* joined<Item>(
   items: Iterable<Item>,
   textOf: (item: Item) => ChunkedText,
-): TextChunks {
+): TextSteps {
   let text = "";
   let units = 0;
   for (const item of items) {

@@ -5,7 +5,7 @@ import { Buffer, isUtf8 } from "node:buffer";
 import { escapeBytes } from "@raftkv/core/codec";
 import { type Key, keyToBytes, type KvRecord } from "@raftkv/core/kv";
 import { STEP_WORK } from "../steps.ts";
-import { type ChunkedText, enclosed, joined, type TextChunks } from "./chunked_text.ts";
+import { type ChunkedText, enclosed, joined, type TextSteps } from "./chunked_text.ts";
 
 /** A `GetAnswer`. */
 export function getJson(record: KvRecord, revision: number): ChunkedText {
@@ -42,7 +42,7 @@ export interface ListedPage {
 export function* listJson(
   records: readonly KvRecord[],
   page: ListedPage,
-): TextChunks {
+): TextSteps {
   const { keysOnly = false } = page;
   const items = yield* joined(records, (record) => itemJson(record, { keysOnly }));
   return `{"items":[${items}${listEnd(page)}`;
@@ -126,7 +126,7 @@ function valueFields({ value, encoding }: KvRecord): ChunkedText {
 }
 
 /** Escapes a long string in pieces, since that takes ten times as long as copying it. */
-function* longTextField(value: Uint8Array): TextChunks {
+function* longTextField(value: Uint8Array): TextSteps {
   let json = "";
   for (const part of valueParts({ value, encoding: "text" })) {
     yield STEP_WORK;

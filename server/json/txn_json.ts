@@ -3,21 +3,21 @@
 import { unreachable } from "@raftkv/core";
 import type { KvRecord, OperationResult, TxnResponse } from "@raftkv/core/kv";
 import { itemJson, leaseField } from "./kv_json.ts";
-import { type ChunkedText, enclosed, joined, type TextChunks } from "./chunked_text.ts";
+import { type ChunkedText, enclosed, joined, type TextSteps } from "./chunked_text.ts";
 
 /** The response of `POST /v1/txn`: one element for each operation that was executed. */
-export function* txnJson({ succeeded, results, revision }: TxnResponse): TextChunks {
+export function* txnJson({ succeeded, results, revision }: TxnResponse): TextSteps {
   const responses = yield* joined(results, responseJson);
   return `{"succeeded":${succeeded},"responses":[${responses}],"revision":${revision}}`;
 }
 
 /** The response of `DELETE /v1/kv`. */
-export function* deletedJson({ deleted, prevKvs }: DeleteResult, revision: number): TextChunks {
+export function* deletedJson({ deleted, prevKvs }: DeleteResult, revision: number): TextSteps {
   return `{"deleted":${deleted}${yield* prevKvsField(prevKvs)},"revision":${revision}}`;
 }
 
 /** The field `prevKvs` after a comma; empty if not requested. */
-function* prevKvsField(prevKvs: readonly KvRecord[] | undefined): TextChunks {
+function* prevKvsField(prevKvs: readonly KvRecord[] | undefined): TextSteps {
   return prevKvs === undefined ? "" : `,"prevKvs":[${yield* joined(prevKvs, recordJson)}]`;
 }
 
@@ -48,16 +48,16 @@ function responseJson(result: OperationResult): ChunkedText {
   }
 }
 
-function* deleteJson({ deleted, prevKvs }: DeleteResult): TextChunks {
+function* deleteJson({ deleted, prevKvs }: DeleteResult): TextSteps {
   return `{"delete":{"deleted":${deleted}${yield* prevKvsField(prevKvs)}}}`;
 }
 
-function* rangeJson({ records, count, more, keysOnly }: ResultOf<"range">): TextChunks {
+function* rangeJson({ records, count, more, keysOnly }: ResultOf<"range">): TextSteps {
   const items = yield* joined(records, (record) => itemJson(record, { keysOnly }));
   return `{"range":{"items":[${items}],"count":${count},"more":${more}}}`;
 }
 
-function* nestedJson({ succeeded, results }: ResultOf<"commit">): TextChunks {
+function* nestedJson({ succeeded, results }: ResultOf<"commit">): TextSteps {
   const responses = yield* joined(results, responseJson);
   return `{"txn":{"succeeded":${succeeded},"responses":[${responses}]}}`;
 }

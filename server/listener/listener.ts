@@ -2,7 +2,7 @@
 //
 // Clients share the port and the process with Raft. Those that are slow or too many must not take
 // the memory and the file descriptors that the log and the peers need. The servers of Deno 2.9
-// cannot ensure that at a fair price. `Deno.serve` has no timeouts or connection limit, and stops
+// cannot ensure that cheaply. `Deno.serve` has no timeouts or connection limit, and stops
 // at the first error of `accept`. `node:http` takes twice its CPU time. `node:http2` takes several
 // times as much, and a client's GOAWAY can crash it. tests/runtime records the faults.
 //
@@ -79,7 +79,10 @@ class PortListener implements NodeListener {
   /** The connections that have sent no request yet. */
   readonly #newcomers = new WeakMap<Connection, Admitted>();
   readonly #admission: Admission;
-  /** In a queue with the reads, all handshakes of a crowd would begin before the first could end. */
+  /**
+   * New handshakes wait apart from the reads. In one queue, the reads that finish a handshake would wait
+   * behind all new handshakes of a burst.
+   */
   readonly #handshakes: Admission;
   readonly #refusals = new Reminder();
   #isClosing = false;
@@ -156,7 +159,10 @@ class PortListener implements NodeListener {
     return limit === null;
   }
 
-  /** Displaces the connection that has waited longest. One without a request yet may be a peer's. */
+  /**
+   * Displaces the connection that has waited longest. If that has sent no request yet, it may be a peer's,
+   * and moves to the reserve where possible.
+   */
   #maybeMakeRoom(): boolean {
     const oldest = this.#connections.longestWaiting();
     if (oldest === undefined) return false;
@@ -192,7 +198,7 @@ class PortListener implements NodeListener {
     }
   }
 
-  /** Waits for the handshake, under the limits of a connection that owes its headers. */
+  /** Waits for the handshake. The time limit for headers applies to it. */
   async #handshake(admitted: Admitted, tls: TlsServer): Promise<Accepted> {
     const { incoming, isInReserve } = admitted;
     const { nowMs } = this.#connections;
@@ -208,7 +214,7 @@ class PortListener implements NodeListener {
     this.#connections.add(waiting, isInReserve);
     this.#newcomers.set(waiting, admitted);
     try {
-      // A client of gRPC takes a node with which it has agreed on HTTP/2 for one that serves it.
+      // The reserve offers no HTTP/2: a gRPC client that has negotiated it would not try another node.
       return await tls.accept(incoming.stream, {
         offersHttp2: !isInReserve,
         admit: (cost) => this.#handshakes.admit(incoming.source, cost),
@@ -233,6 +239,7 @@ class PortListener implements NodeListener {
       this.#newcomers.delete(connection);
       if (admitted.isInReserve) {
         if (!mayUseReserve(request.path)) throw NO_ROOM;
+        // It closes after this response.
         connection.close();
       }
       return clientFailure === null || isOpenProbe(request.path)
@@ -302,7 +309,7 @@ class PortListener implements NodeListener {
     this.#webSockets.acceptClient(request, socket);
   }
 
-  /** The mesh limits a peer, so with TLS it needs no stream besides that of `node:tls`. */
+  /** The peer transport has limits of its own, so it gets the socket of `node:tls` without a wrapper. */
   #acceptPeer({ request, stream, received }: Upgrade, { incoming, isInReserve }: Admitted): void {
     const socket = stream instanceof TlsStream
       ? stream.handOver(received)
@@ -353,5 +360,5 @@ interface Upgrade {
 /** Ends a connection of the reserve without a response, so that its client tries another node. */
 const NO_ROOM = new Error("The port has no room for another client");
 
-/** The pause after an error of `accept`, so that one that stays does not take the processor. */
+/** The pause after an error of `accept`, so that a lasting error causes no busy loop. */
 const ACCEPT_PAUSE_MS = 100;

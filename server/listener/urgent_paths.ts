@@ -1,5 +1,6 @@
-// The requests that must not wait behind others: a late one costs a lease, or gets the node restarted.
-// The listener tells them by their path, before any handler has seen them.
+// The paths that the listener treats specially, before any handler has seen the request. Renewals and
+// probes must not wait behind other requests: a late renewal ends a lease, and a late probe makes the
+// supervisor restart the node.
 
 /** Whether a path needs neither TLS nor a certificate: supervisors ask it, and it reveals nothing. */
 export function isOpenProbe(path: string): boolean {
@@ -12,12 +13,12 @@ export function mayUseReserve(path: string): boolean {
     /^\/(?:health|metrics|cluster\/(?:members|status)|v1\/node\/clients)$/.test(path);
 }
 
-/** Whether a path is that of a probe or of the renewal of a lease. It may have its query. */
+/** Whether a path is that of a probe or of the renewal of a lease. It may include a query string. */
 export function isUrgent(path: string): boolean {
   return PROBE.test(path) || RENEWAL.test(path);
 }
 
-/** Whether a path that is not urgent concerns a lease, so that a later renewal may depend on it. */
+/** Whether a path that is not urgent concerns a lease. No renewal may overtake such a request. */
 export function isOfLease(path: string): boolean {
   return /^\/(?:v1\/leases|v3[a-z]*(?:\/kv)?\/lease\/|etcdserverpb\.Lease\/)/.test(path);
 }

@@ -27,7 +27,7 @@ import {
 import { messageSchema, operation, requestSchema } from "./operation.ts";
 import { readCall } from "./read.ts";
 import type { CallContext, ProposeCall, ServiceResponse } from "../service/calls/service_call.ts";
-import { joined, startText, type TextChunks } from "../json/chunked_text.ts";
+import { joined, startText, type TextSteps } from "../json/chunked_text.ts";
 
 const TO_MANAGE: Permission = { kind: "right", right: "tokens" };
 
@@ -264,7 +264,7 @@ function* listJson<Item>(
   name: string,
   items: readonly Item[],
   jsonOf: (item: Item) => object,
-): TextChunks {
+): TextSteps {
   return `{"${name}":[${yield* joined(items, (item) => JSON.stringify(jsonOf(item)))}]}`;
 }
 

@@ -1,4 +1,4 @@
-// The reads of a socket that wait for its client to take earlier responses. They hold no result meanwhile.
+// Read requests that wait until their client has taken earlier responses. They hold no result meanwhile.
 
 import { ApiError } from "@raftkv/core/api";
 import { sleep } from "../host/clock.ts";
@@ -28,6 +28,7 @@ export class DelayedReads {
   add(call: ReadCall, { service, caller }: CallContext): Promise<ServiceResponse> {
     const { clock } = service.host;
     const endMs = clock.nowMs() + call.timeoutMs;
+    // The read has passed its consistency check, and the state only gets newer.
     const freshness = {
       ...call.freshness,
       consistency: "stale",

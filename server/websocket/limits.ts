@@ -10,13 +10,13 @@ export interface WebSocketLimits {
   readonly frameMessagesMax: number;
   /** Most pending requests; more are refused as `overloaded`. */
   readonly requestsMax: number;
-  /** Most bytes of pending requests, unless it is a single one; more are refused as `overloaded`. */
+  /** Most bytes of pending requests; more are refused as `overloaded`. A lone request is exempt. */
   readonly requestBytesMax: number;
   /** Most watches. */
   readonly watchesMax: number;
   /**
-   * Most bytes that the client may leave unread: with more, the node ends the connection. With a quarter
-   * of it, it refuses requests as `overloaded`, also reads that it has not answered yet.
+   * Most bytes that the client may leave unread: with more, the node ends the connection. From a quarter
+   * of this on, new requests and pending read requests fail as `overloaded`.
    */
   readonly unreadBytesMax: number;
   /** The longest time that a client with much unread may read nothing, in milliseconds. */

@@ -3,7 +3,7 @@
 import { LIMITS } from "@raftkv/core";
 import { ApiError, CompactedFailure } from "@raftkv/core/api";
 import { type Key, type KeyChange, type KvView, STATE_VERSIONS } from "@raftkv/core/kv";
-import { enclosed, joined, startText, type TextChunks } from "../../json/chunked_text.ts";
+import { enclosed, joined, startText, type TextSteps } from "../../json/chunked_text.ts";
 import { itemJson } from "../../json/kv_json.ts";
 import { integer, key, revision } from "../fields.ts";
 import { operation } from "../operation.ts";
@@ -28,7 +28,7 @@ function* historyJson(
     readonly revision: number;
     readonly limit: number;
   },
-): TextChunks {
+): TextSteps {
   const { compactRevision } = view;
   const changes: KeyChange[] = [];
   let change = view.lastChange(key, revision);

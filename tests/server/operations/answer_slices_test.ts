@@ -5,7 +5,7 @@ import { assert, assertEquals } from "@std/assert";
 import { LIMITS } from "@raftkv/core";
 import type { Key, KvRecord, OperationResult, TxnResponse } from "@raftkv/core/kv";
 import { getJson, listJson } from "../../../server/json/kv_json.ts";
-import { type ChunkedText, startText, type TextChunks } from "../../../server/json/chunked_text.ts";
+import { type ChunkedText, startText, type TextSteps } from "../../../server/json/chunked_text.ts";
 import { deletedJson, txnJson } from "../../../server/json/txn_json.ts";
 import { onEachSlice, spendBudget } from "../../support/probes/spent_budget.ts";
 import { appUnderTest } from "../app_under_test.ts";
@@ -36,7 +36,7 @@ class Pen {
 }
 
 /** The most values that were written between two yields, and the whole. */
-function slicesOf(pen: Pen, slices: TextChunks): { readonly most: number; readonly text: string } {
+function slicesOf(pen: Pen, slices: TextSteps): { readonly most: number; readonly text: string } {
   let most = 0;
   for (;;) {
     const before = pen.written;
