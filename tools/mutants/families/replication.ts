@@ -71,7 +71,7 @@ export const REPLICATION: readonly Mutant[] = [
     file: "core/raft/log.ts",
     anchor: "  if (index === this.#base.index) return this.#base.term;",
     replacement: "  if (index === this.#base.index) return 0 as Term;",
-    killer: { harness: "sim", seeds: 50, rules: ["I15", "I38"] },
+    killer: { harness: "sim", seeds: 50, rules: ["I13", "I15", "I38"] },
   },
   {
     row: "R6",
@@ -123,7 +123,7 @@ export const REPLICATION: readonly Mutant[] = [
     anchor: "      this.#inFlight.through = indexMin(this.#inFlight.through, indexBefore(from));",
     replacement:
       "      this.#inFlight.through = indexMax(this.#inFlight.through, indexBefore(from));",
-    killer: { harness: "sim", seeds: 100, rules: ["I5", "I9", "I19"] },
+    killer: { harness: "sim", seeds: 100, rules: ["I5", "I9", "I15", "I19"] },
   },
   {
     row: "R8",
