@@ -1,6 +1,6 @@
-// Plays the scenarios in `tests/core/raft/scenarios`. A line that begins with `>` is a directive (see
-// `tests/support/core/stage/stage.ts`), the indented lines after it are what was seen. After a change
-// that is meant to change them, `RAFTKV_REWRITE=1 deno task test:only
+// Plays the scenarios in `tests/core/raft/scenarios`. A line that begins with `>` is a directive
+// (see `tests/support/core/stage/stage.ts`), the indented lines after it are what was seen. After a
+// change that is meant to change them, `RAFTKV_REWRITE=1 deno task test:only
 // tests/core/raft/scenarios_test.ts` writes them anew; the change of each line then needs an
 // explanation.
 
