@@ -1,14 +1,17 @@
 // The proxies of `deploy/`, started with files in which only addresses and paths differ.
 
 import { assert } from "@std/assert";
+import type { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { read } from "../support/harness/checkout.ts";
 import { Program } from "../support/harness/program.ts";
 import { until } from "../support/harness/until.ts";
-import type { Hosts } from "../server/membership/hosts.ts";
 import { ask } from "./ask.ts";
 
 /** The files of three hosts, and the ports at which a proxy reaches them. */
-type Backends = Pick<Hosts, "site" | "port">;
+interface Backends {
+  readonly site: InProcessCluster;
+  port(id: string): number;
+}
 
 /** A proxy in front of three hosts. */
 export interface Proxy {

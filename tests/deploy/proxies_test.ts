@@ -2,24 +2,24 @@
 
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import type { ConnectOptions, Kv } from "@raftkv/client";
-import { Ports } from "../support/harness/ports.ts";
+import { IDS, InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { Program } from "../support/harness/program.ts";
 import { until } from "../support/harness/until.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";
 import { BrowserPage } from "../process/browser_page.ts";
 import { Etcdctl, printed } from "../server/etcd/programs/etcdctl.ts";
-import { Hosts, IDS } from "../server/membership/hosts.ts";
+import { clientOf, foundStore, withTls } from "../server/membership/volumes.ts";
 import { ETCDCTL } from "../support/etcd/servers.ts";
 import { needs } from "../support/needs.ts";
 import { PROXIES, untilServing } from "./proxies.ts";
 
 /** The nodes, and the URL of their proxy. */
 interface Front {
-  readonly hosts: Hosts;
+  readonly site: InProcessCluster;
   readonly url: string;
 }
 
-function connect({ hosts: { site }, url }: Front, options: Partial<ConnectOptions>): Kv {
+function connect({ site, url }: Front, options: Partial<ConnectOptions>): Kv {
   return site.connect({ url }, { token: site.root, tls: { ca: site.read("ca.crt") }, ...options });
 }
 
@@ -33,12 +33,12 @@ async function useKeysAndWatches(front: Front, options: Partial<ConnectOptions>)
     await kv.put(key, value);
     const { value: event } = await events.next();
     assertEquals(event?.type === "put" && event.entry.key, key);
-    assert((await front.hosts.client("n1").get(key))?.value === value);
+    assert((await clientOf(front.site, "n1").get(key))?.value === value);
   }
   await events.return();
 }
 
-async function useGrpc({ hosts: { site }, url }: Front): Promise<void> {
+async function useGrpc({ site, url }: Front): Promise<void> {
   const flags = [`--cacert=${site.path("ca.crt")}`, `--user=root:${site.root}`];
   const etcdctl = new Etcdctl([new URL(url).origin], flags);
   const value = "v".repeat(1_400_000);
@@ -51,7 +51,7 @@ async function useGrpc({ hosts: { site }, url }: Front): Promise<void> {
   assertStringIncludes(await etcdctl.fail("get grpc/small --rev 999999"), "future revision");
 }
 
-async function saveBackup({ hosts: { site }, url }: Front): Promise<void> {
+async function saveBackup({ site, url }: Front): Promise<void> {
   const flags = [
     ...["--node", url, "--cacert", site.path("ca.crt")],
     ...["--token-file", site.path("root.token")],
@@ -68,7 +68,7 @@ const DENO_KV = `
   console.log((await changes.read()).value[0].value);
   Deno.exit();`;
 
-async function useDenoKv({ hosts: { site }, url }: Front): Promise<void> {
+async function useDenoKv({ site, url }: Front): Promise<void> {
   for (const database of [url, `${url}/`, `${url}/deno/app`, `${url}/deno/app/`]) {
     const args = ["eval", "--unstable-kv", "--cert", site.path("ca.crt"), DENO_KV, database];
     const env = { DENO_KV_ACCESS_TOKEN: site.root, NO_PROXY: "*", no_proxy: "*" };
@@ -78,19 +78,19 @@ async function useDenoKv({ hosts: { site }, url }: Front): Promise<void> {
   }
 }
 
-async function useDashboard({ hosts, url }: Front): Promise<void> {
+async function useDashboard({ site, url }: Front): Promise<void> {
   await using page = await BrowserPage.open(url, { ignoreHTTPSErrors: true });
-  await page.fill("Token", hosts.site.root);
+  await page.fill("Token", site.root);
   await page.click("Sign in");
   await page.shows("#nodes", /leader/);
   for (const name of ["Keys", "greeting", "Edit"]) await page.click(name);
   await page.fill("Value", "2");
   await page.click("Save");
-  await until("the write", async () => (await hosts.client("n1").get("greeting"))?.value === 2);
+  await until("the write", async () => (await clientOf(site, "n1").get("greeting"))?.value === 2);
 }
 
 async function writeWithoutNode(front: Front): Promise<void> {
-  await front.hosts.stop("n2");
+  await front.site.stop("n2");
   const kv = connect(front, { webSocket: false });
   for (let count = 0; count < 6; count++) await kv.increment("count");
   assertEquals((await kv.get("count"))?.value, 6);
@@ -98,12 +98,11 @@ async function writeWithoutNode(front: Front): Promise<void> {
 
 for (const [name, { program, path, start }] of Object.entries(PROXIES)) {
   needs(program).test(`everything works behind ${name}`, async (t) => {
-    await using hosts = new Hosts();
-    using ports = new Ports();
-    await hosts.found("greeting", IDS);
-    const front = { hosts, url: `https://localhost:${ports.numbers[0]}${path}` };
-    const ca = hosts.site.read("ca.crt");
-    await using proxy = start(hosts, ports.numbers[0]!);
+    await using site = new InProcessCluster(withTls());
+    await foundStore(site, "greeting", IDS);
+    const front = { site, url: `${site.url("proxy")}${path}` };
+    const ca = site.read("ca.crt");
+    await using proxy = start({ site, port: (id) => site.port(id) }, site.port("proxy"));
     await untilServing(proxy, { url: front.url, ca });
 
     await t.step("keys and watches over a WebSocket", () => useKeysAndWatches(front, {}));

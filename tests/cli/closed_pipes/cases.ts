@@ -3,10 +3,10 @@
 import { assertEquals } from "@std/assert";
 import { existsSync } from "@std/fs/exists";
 import { openKv } from "@raftkv/denokv";
-import { loadNodeConfig, startNode } from "@raftkv/server";
+import type { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { failAll } from "../../support/client/failed_messages.ts";
 import { until } from "../../support/harness/until.ts";
-import { inRole, type Nodes } from "../../server/membership/joining_nodes.ts";
+import { inRole } from "../../server/membership/joining_nodes.ts";
 import { FakeSpawner } from "../fake_process.ts";
 import type { Given } from "../fake_surroundings.ts";
 import type { TestNode } from "../in_process_node.ts";
@@ -15,7 +15,7 @@ import type { BrokenRun } from "./broken_streams.ts";
 /** A new node with the key `a/1`, an empty directory, and room for more nodes. */
 export interface Stage extends TestNode {
   readonly directory: string;
-  readonly nodes: Nodes;
+  readonly site: InProcessCluster;
 }
 
 /** A command line, and its outcome with streams that work. */
@@ -99,14 +99,14 @@ function emptiesQueue(line: string): Case {
 }
 
 /** Starts a node with a data directory, and returns the flag that selects it. */
-async function startOnDisk({ nodes }: Stage): Promise<string> {
-  return `--node ${(await nodes.start("first")).url}`;
+async function startOnDisk({ site }: Stage): Promise<string> {
+  return `--node ${(await site.startAt("first")).url}`;
 }
 
 /** Returns the case of a change to a learner that never starts, at a URL that nothing else has. */
 function onLearner(lineOf: (id: string, url: string) => string): Case {
   return async (stage) => {
-    const url = stage.nodes.deadUrl;
+    const url = stage.site.url("vacant");
     const at = await startOnDisk(stage);
     const { id } = JSON.parse(await printed(stage, `member add ${url} --learner --json ${at}`));
     const other = url.replace("127.0.0.1", "localhost");
@@ -116,11 +116,11 @@ function onLearner(lineOf: (id: string, url: string) => string): Case {
 
 /** Starts two nodes, of which the second has a role; returns its id, and the flag for the first. */
 async function startPair(stage: Stage, role: "learner" | "voter") {
-  const { nodes } = stage;
-  const first = await nodes.start("first");
+  const { site } = stage;
+  const first = await site.startAt("first");
   const at = `--node ${first.url} --timeout 60s`;
-  if (role === "learner") await printed(stage, `member add ${nodes.deadUrl} --learner ${at}`);
-  const second = await nodes.join("second", first, { listen: new URL(nodes.deadUrl).host });
+  if (role === "learner") await printed(stage, `member add ${site.url("vacant")} --learner ${at}`);
+  const second = await site.startAt("second", { join: first.url, listen: site.address("vacant") });
   await inRole(first, second, role);
   return { id: second.nodeId, at };
 }
@@ -128,8 +128,7 @@ async function startPair(stage: Stage, role: "learner" | "voter") {
 /** Returns the data directory of a node that has stopped. */
 async function stoppedNode(stage: Stage, { isDamaged = false } = {}): Promise<string> {
   const { directory } = stage;
-  const flags = { listen: "127.0.0.1:0", data: directory };
-  const node = await startNode(loadNodeConfig({ flags, env: {}, file: null }));
+  const node = await stage.site.start({ data: directory });
   await printed(stage, `put a 1 --node ${node.url}`).finally(() => node.close());
   if (isDamaged) {
     const { name } = Deno.readDirSync(directory).find(({ name }) => name.startsWith("wal-"))!;
@@ -161,12 +160,12 @@ function creates(path: string, line: string): Attempt {
 
 /** Returns the case of a server that responds although it could not say that it has started. */
 function serves(line: string): Case {
-  return ({ nodes: { deadUrl } }) => ({
-    line: `${line} --listen ${new URL(deadUrl).host}`,
+  return ({ site }) => ({
+    line: `${line} --listen ${new URL(site.url("vacant")).host}`,
     isEndless: true,
     isMade: async ({ writes }) => {
       if (writes === 0) return false;
-      await (await fetch(`${deadUrl}/healthz`)).body?.cancel();
+      await (await fetch(`${site.url("vacant")}/healthz`)).body?.cancel();
       return true;
     },
   });
@@ -238,13 +237,13 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
   "status": [reads("status")],
   "health": [
     reads("health"),
-    ({ nodes }) => ({ line: `health --node ${nodes.deadUrl} --timeout 50ms`, code: 1 }),
+    ({ site }) => ({ line: `health --node ${site.url("vacant")} --timeout 50ms`, code: 1 }),
   ],
   "top": [reads("top")],
   "member list": [reads("member list")],
   "member add": [async (stage) => {
     const at = await startOnDisk(stage);
-    const line = `member add ${stage.nodes.deadUrl} --learner ${at}`;
+    const line = `member add ${stage.site.url("vacant")} --learner ${at}`;
     return await changes(line, { shownBy: `member list ${at}` })(stage);
   }],
   "member remove": [onLearner((id) => `member remove ${id}`)],
@@ -292,10 +291,10 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
   }],
   "audit key": [reads("audit key a/1")],
   "certs": [({ directory }) => creates(`${directory}/root.token`, `certs ${directory}`)],
-  "cluster": [({ directory, nodes }) => {
+  "cluster": [({ directory, site }) => {
     const spawner = new FakeSpawner();
     return {
-      line: `cluster --ports ${new URL(nodes.deadUrl).port} --data ${directory}`,
+      line: `cluster --ports ${site.port("vacant")} --data ${directory}`,
       given: { spawnNode: spawner.spawn },
       isEndless: true,
       isMade: ({ writes }) => writes > 0 && spawner.running === 1,
@@ -326,7 +325,7 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
   ],
   "snapshot restore": [async (stage) => {
     const data = `${stage.directory}/data`;
-    const flags = `--data ${data} --id n1 --cluster n1=${stage.nodes.deadUrl}`;
+    const flags = `--data ${data} --id n1 --cluster n1=${stage.site.url("vacant")}`;
     return creates(data, `snapshot restore ${await savedBackup(stage)} ${flags}`);
   }],
   "snapshot take": [({ kv }) => ({
@@ -337,8 +336,9 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
   "wal verify": checksFiles("wal verify"),
   "recover": [async (stage) => {
     const data = await stoppedNode(stage);
-    const line =
-      `recover --force-new-cluster --data ${data} --advertise ${stage.nodes.deadUrl} --yes`;
+    const line = `recover --force-new-cluster --data ${data} --advertise ${
+      stage.site.url("vacant")
+    } --yes`;
     return await changes(line, { shownBy: `wal verify ${data}` })(stage);
   }],
   "completion bash": [reads("completion bash")],

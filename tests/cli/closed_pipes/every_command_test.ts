@@ -3,10 +3,11 @@
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { walk } from "../../../cli/command.ts";
 import { loadCommands } from "../../../cli/commands.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { until } from "../../support/harness/until.ts";
 import { slow } from "../../support/needs.ts";
-import { Nodes } from "../../server/membership/joining_nodes.ts";
+import { JOINING } from "../../server/membership/joining_nodes.ts";
 import { withNode } from "../in_process_node.ts";
 import { type Breakage, BrokenRun, CLOSED, FULL } from "./broken_streams.ts";
 import { type Attempt, CASES } from "./cases.ts";
@@ -36,9 +37,9 @@ for (const [path, cases] of Object.entries(CASES)) {
         for (const [name, breakage] of Object.entries(BREAKAGES)) {
           await withNode(async (node) => {
             using directory = new TemporaryDirectory();
-            await using nodes = new Nodes();
+            await using site = new InProcessCluster(JOINING);
             await node.kv.put("a/1", 1);
-            const attempt = await prepare({ ...node, nodes, directory: directory.path });
+            const attempt = await prepare({ ...node, site, directory: directory.path });
             const env = { ...node.env, ...attempt.given?.env };
             const run = new BrokenRun(attempt.line, { ...attempt.given, ...breakage, env });
             await check(run, { attempt, breakage, what: `${attempt.line}, ${name}` });

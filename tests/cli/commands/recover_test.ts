@@ -1,7 +1,6 @@
 // A lost majority: one directory of three, made to go on alone.
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { connect } from "@raftkv/client";
 import { encodeCommand, keyFromBytes, KvStateMachine } from "@raftkv/core/kv";
 import {
   type BatchId,
@@ -11,8 +10,8 @@ import {
   type NodeId,
   type Term,
 } from "@raftkv/core/raft";
-import { loadNodeConfig, startNode } from "@raftkv/server";
 import { openStore } from "@raftkv/storage";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { raftkv } from "../fake_surroundings.ts";
@@ -92,9 +91,9 @@ Deno.test("the member goes on alone with everything it holds, and the log says s
     assertEquals(trace.content.voters, ["n2"]);
     assertEquals(trace.content.members.map((member: { url: string }) => member.url), [url]);
 
-    const flags = { id: "n2", listen: `127.0.0.1:${port}`, data };
-    const node = await startNode(loadNodeConfig({ flags, env: {}, file: null }));
-    const client = connect({ endpoints: [url], discover: false });
+    await using site = new InProcessCluster({ security: "none" });
+    const node = await site.start({ id: "n2", listen: `127.0.0.1:${port}`, data });
+    const client = site.connect({ url });
     for (let at = 1; at <= 20; at++) assertEquals((await client.get(`k${at}`))?.value, `v${at}`);
     await client.put("after", 1);
     const { clusterId, nodes } = await client.status();

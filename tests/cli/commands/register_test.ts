@@ -1,9 +1,10 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import type { CliContext } from "@raftkv/cli";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { anyAborted } from "../../../cli/stop_signal.ts";
 import { withNode, withToken } from "../in_process_node.ts";
-import { LateNode, startCommand } from "../late_node.ts";
+import { startCommand } from "../started_command.ts";
 
 /** A program that runs until it is asked to stop, and then exits with 42. */
 class Server {
@@ -58,18 +59,18 @@ Deno.test("register starts its program while another has the key, and leaves tha
   }));
 
 Deno.test("neither an outage nor a later refusal keeps a registered program from running", async () => {
-  await using node = new LateNode();
-  const { auth } = await node.start(node.site.closed);
+  await using site = new InProcessCluster();
+  const { auth } = site.connect(await site.startAt("n1", site.closed), { token: site.root });
   await auth.putRole("api", { read: ["s/"], write: [] });
   const { token } = await auth.createToken("api", { roles: ["api"] });
-  await node.stop();
+  await site.stop("n1");
   const server = new Server();
   await using command = startCommand("register s/a url --timeout 1h -- server", {
-    env: { ...node.env, RAFTKV_TOKEN: token },
+    env: { RAFTKV_ENDPOINTS: site.url("n1"), RAFTKV_TOKEN: token },
     runProgram: server.runProgram,
   });
   await until("the program", () => server.isRunning);
-  const kv = await node.start(node.site.closed);
+  const kv = site.connect(await site.startAt("n1", site.closed), { token: site.root });
   await until("the refusal", () => /key is not registered/.test(command.surroundings.stderr.text));
   await kv.auth.putRole("api", { read: ["s/"], write: ["s/"] });
   await until("the key", () => kv.get("s/a"));

@@ -10,8 +10,7 @@ import {
 } from "@std/assert";
 import { FAILURES, type TypeOf } from "@raftkv/core/api";
 import { issue } from "../../../cli/commands/certs/x509.ts";
-import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
-import { Ports } from "../../support/harness/ports.ts";
+import { IDS, InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { connect, resultOf } from "../../server/ws_client.ts";
 import { raftkv } from "../fake_surroundings.ts";
@@ -23,16 +22,9 @@ interface Report {
   readonly clients: readonly TypeOf<"ClientLoad">[];
 }
 
-function startThree(site: InProcessCluster, { numbers }: Ports) {
-  const members = [1, 2, 3].map((at) => ({ id: `n${at}`, listen: `127.0.0.1:${numbers[at - 1]}` }));
-  const cluster = members.map(({ id, listen }) => `${id}=http://${listen}`).join(",");
-  return Promise.all(members.map((member) => site.start({ ...member, cluster, ...site.closed })));
-}
-
 heavy.test("top adds up all members, each once, and goes on without a leader", async () => {
-  using ports = new Ports();
   await using site = new InProcessCluster();
-  const nodes = await startThree(site, ports);
+  const nodes = await site.startMembers(IDS, site.closed);
   const { url } = nodes[0]!;
   const { auth } = site.connect({ url }, { token: site.root });
   const { token } = await auth.createToken("greedy", { roles: ["root"] });

@@ -3,22 +3,26 @@
 import { assert, assertEquals } from "@std/assert";
 import { connect, type ConnectedClient } from "@raftkv/client";
 import { PROXIES, type Proxy, untilServing } from "../../deploy/proxies.ts";
-import { Hosts, IDS } from "../../server/membership/hosts.ts";
+import { foundStore, withTls } from "../../server/membership/volumes.ts";
+import {
+  electionTimeout,
+  IDS,
+  InProcessCluster,
+} from "../../support/harness/in_process_cluster.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import { until } from "../../support/harness/until.ts";
-import { HeldLinks } from "../../support/harness/held_links.ts";
 import { needs } from "../../support/needs.ts";
 import { ALL_PASSED, runCases, type RunOptions } from "./everywhere.ts";
 import { FreezingRelay } from "./freezing_relay.ts";
 
 /** Long enough for a busy machine, and short enough that a node soon misses its leader. */
-const TIMEOUTS = { "election-timeout-ms-min": "1500", "election-timeout-ms-max": "2000" };
+const TIMEOUTS = electionTimeout(1_500, 2_000);
 /** The test waits for a renewal, which is due after a third of this. */
 const TTL_SECONDS = 30;
 
 /** Three nodes, and the way to them through a proxy. */
 interface Front extends RunOptions {
-  readonly hosts: Hosts;
+  readonly site: InProcessCluster;
   /** Cuts a node off from its peers. If the front freezes, the proxy hears no more of it either. */
   readonly fail: (id: string) => void;
 }
@@ -28,17 +32,16 @@ async function startFront(
   { proxy, freezes = false }: { readonly proxy: Proxy; readonly freezes?: boolean },
 ): Promise<Front> {
   const [port, vacantPort, ...relayPorts] = owned.use(new Ports()).numbers;
-  const links: HeldLinks = new HeldLinks((port) => IDS.find((id) => hosts.port(id) === port));
-  const hosts = owned.use(new Hosts(TIMEOUTS, (id) => links.hostOf(id)));
-  await hosts.found("greeting", IDS);
-  const portOf = (id: string) => freezes ? relayPorts[IDS.indexOf(id)]! : hosts.port(id);
-  const relayOf = (id: string) => new FreezingRelay({ from: portOf(id), to: hosts.port(id) });
+  const site = owned.use(new InProcessCluster(withTls(TIMEOUTS)));
+  const links = site.interceptLinks();
+  await foundStore(site, "greeting", IDS);
+  const portOf = (id: string) => freezes ? relayPorts[IDS.indexOf(id)]! : site.port(id);
+  const relayOf = (id: string) => new FreezingRelay({ from: portOf(id), to: site.port(id) });
   const relays = freezes ? IDS.map((id) => owned.use(relayOf(id))) : [];
-  const { site } = hosts;
   const [url, ca] = [`https://localhost:${port}${proxy.path}`, site.read("ca.crt")];
   await untilServing(owned.use(proxy.start({ site, port: portOf }, port!)), { url, ca });
   return {
-    hosts,
+    site,
     client: { endpoints: [url], discover: false, token: site.root, tls: { ca } },
     vacantUrl: `https://127.0.0.1:${vacantPort}`,
     fail(id) {
@@ -49,8 +52,8 @@ async function startFront(
 }
 
 /** Returns a client of one node that does not pass the proxy. */
-function direct({ hosts, client }: Front, id: string): ConnectedClient {
-  return connect({ ...client, endpoints: [hosts.url(id)], timeoutMs: 60_000 });
+function direct({ site, client }: Front, id: string): ConnectedClient {
+  return connect({ ...client, endpoints: [site.url(id)], timeoutMs: 60_000 });
 }
 
 /** Returns the node that has all three watches of a token, and gets its requests. */

@@ -1,9 +1,9 @@
 import { assertEquals } from "@std/assert";
 import { connect, type ConnectedClient, type ConnectOptions, type Kv } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
-import { loadNodeConfig, startNode } from "@raftkv/server";
 import { CASES } from "./cases.ts";
 import { CLIENT_CASES } from "./client_cases.ts";
+import { IN_MEMORY, InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 
 let sockets = 0;
 
@@ -14,9 +14,9 @@ const counted = (url: string, protocol: string): WebSocket => {
 
 /** Returns a store that is reached through a port of this machine. */
 async function remote(options: Partial<ConnectOptions>): Promise<ConnectedClient> {
-  const flags = { listen: "127.0.0.1:0", data: ":memory:" };
-  const node = await startNode(loadNodeConfig({ flags, env: {}, file: null }));
-  return connect({ endpoints: [node.url], ...options, onClose: () => node.close() });
+  const site = new InProcessCluster(IN_MEMORY);
+  const node = await site.start();
+  return connect({ endpoints: [node.url], ...options, onClose: () => site[Symbol.asyncDispose]() });
 }
 
 /** Returns a store in this process, whose directory is removed with it. */

@@ -5,28 +5,17 @@ import { KvError } from "@raftkv/client";
 import { JoinRefusedError } from "@raftkv/server";
 import { FIRST_RELEASE, historyOf, withRelease } from "../../compat/release.ts";
 import { Cluster } from "../../support/harness/processes/cluster.ts";
-import { Ports } from "../../support/harness/ports.ts";
 import { MAIN, type ServedNode } from "../../support/harness/processes/served_node.ts";
 import { until } from "../../support/harness/until.ts";
-import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
+import { IDS, InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { needs } from "../../support/needs.ts";
 import { heavy } from "../../support/heavy.ts";
 
-function membersOn({ numbers }: Ports) {
-  const members = numbers.slice(0, 3).map((port, at) => ({
-    id: `n${at + 1}`,
-    listen: `127.0.0.1:${port}`,
-  }));
-  const cluster = members.map(({ id, listen }) => `${id}=http://${listen}`).join(",");
-  return members.map((member) => ({ ...member, cluster }));
-}
-
 heavy.test("every node knows a token, and its revocation, as soon as that is acknowledged", async () => {
-  using ports = new Ports();
   await using site = new InProcessCluster();
   // The root token of one member closes all.
   const nodes = await Promise.all(
-    membersOn(ports).map((flags, at) => site.start({ ...flags, ...at === 0 ? site.closed : {} })),
+    IDS.map((id) => site.startMember(id, id === "n1" ? site.closed : {})),
   );
   const root = site.connect(nodes[0]!, { token: site.root });
   const stranger = site.connect(nodes[2]!);
@@ -52,10 +41,8 @@ heavy.test("every node knows a token, and its revocation, as soon as that is ack
 });
 
 heavy.test("a node that restarts without a leader does not show its snapshot from before the tokens", async () => {
-  using ports = new Ports();
   await using site = new InProcessCluster();
-  const members = membersOn(ports);
-  const nodes = await Promise.all(members.map((flags) => site.start(flags)));
+  const nodes = await site.startMembers();
   const first = nodes[0]!;
   const kv = site.connect(first);
   await kv.put("a", "secret");
@@ -66,12 +53,12 @@ heavy.test("a node that restarts without a leader does not show its snapshot fro
   await root.auth.configure({ enabled: true });
   await root.get("a");
   for (const node of nodes) await node.close();
-  const alone = await site.start(members[0]);
+  const alone = await site.startMember("n1");
   const stale = async () =>
     (await alone.fetch(new Request(`${alone.url}/kv/a?consistency=stale&timeout=100`))).status;
   assertEquals(await stale(), 503);
   assertEquals((await root.status()).leaderId, null);
-  await site.start(members[1]);
+  await site.startMember("n2");
   assertEquals((await root.get("a"))?.value, "secret");
   assertEquals(await stale(), 401);
 });

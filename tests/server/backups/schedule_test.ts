@@ -1,14 +1,11 @@
 // The schedule of backups, on a clock that the tests set; and the status of a cluster that has one.
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { connect } from "@raftkv/client";
 import { ApiError } from "@raftkv/core/api";
 import { KvStateMachine } from "@raftkv/core/kv";
-import { loadNodeConfig, startNode } from "@raftkv/server";
 import { listScheduled } from "@raftkv/server/backup-files";
 import { readBackup } from "@raftkv/storage/backup";
-import { Ports } from "../../support/harness/ports.ts";
-import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { BackupSite, HOUR_MS, MINUTE_MS } from "./backup_site.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -128,25 +125,15 @@ Deno.test("a draft that a crash has left is deleted once it is old", async () =>
 });
 
 heavy.test("every node knows the last backup and the failures of the others", async () => {
-  using folder = new TemporaryDirectory();
-  using ports = new Ports();
-  await using stack = new AsyncDisposableStack();
-  const urls = [0, 1, 2].map((at) => `http://127.0.0.1:${ports.numbers[at]}`);
-  const cluster = urls.map((url, at) => `n${at + 1}=${url}`).join(",");
-  const directories = [`${folder.path}/backups`, folder.write("a file", ""), undefined];
-  for (const [at, url] of urls.entries()) {
-    const id = `n${at + 1}`;
-    const flags = { id, cluster, listen: url.slice(7), data: `${folder.path}/${id}` };
-    const env = { RAFTKV_BACKUP_DIR: directories[at] };
-    const node = await startNode(loadNodeConfig({ flags, env, file: null }));
-    stack.defer(() => node.close());
-  }
-  const third = stack.use(connect({ endpoints: urls.slice(2), discover: false }));
+  await using site = new InProcessCluster({ security: "none" });
+  await site.startMember("n1", { "backup-dir": site.path("backups") });
+  await site.startMember("n2", { "backup-dir": site.files.write("a file", "") });
+  const third = site.connect(await site.startMember("n3"));
   await until("n3 to hear of both", async () => {
     const { backups } = await third.status();
     return backups?.last?.nodeId === "n1" && backups.failures[0]?.nodeId === "n2";
   });
   assertMatch(await third.metrics(), /^raftkv_backup_age_seconds \d/m);
-  const second = stack.use(connect({ endpoints: urls.slice(1, 2), discover: false }));
+  const second = site.connect(site.node("n2"));
   assertMatch(await second.metrics(), /^raftkv_backup_failing 1$/m);
 });

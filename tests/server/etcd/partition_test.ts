@@ -1,9 +1,10 @@
 // Reads, locks and elections of etcd's API at a follower that is cut off from two other nodes.
 
 import { assertEquals, assertRejects } from "@std/assert";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
+import { startSteady, STEADY } from "../steady_cluster.ts";
 import { GrpcClient } from "../../support/harness/protocols/grpc_client.ts";
 import { until } from "../../support/harness/until.ts";
-import { LinkedNodes } from "../../support/linked_nodes.ts";
 import { heavy } from "../../support/heavy.ts";
 
 const text = (bytes: Uint8Array | undefined) => new TextDecoder().decode(bytes);
@@ -12,38 +13,41 @@ const BOTH_WAYS = (from: string, to: string) => from === "n1" || to === "n1";
 
 /** Three nodes, a client of the follower n1, and one of the others. */
 async function startCluster() {
-  const owned = new AsyncDisposableStack();
-  const nodes = owned.use(await LinkedNodes.start());
-  const [cutOff, other] = ["n1", "n2"].map((id) => owned.use(new GrpcClient(nodes.urlOf(id))));
+  await using owned = new AsyncDisposableStack();
+  const site = owned.use(new InProcessCluster(STEADY));
+  const links = site.interceptLinks();
+  await startSteady(site);
+  const [cutOff, other] = ["n1", "n2"].map((id) => owned.use(new GrpcClient(site.url(id))));
   const grant = async () => (await other!.call("leaseGrant", { ttl: 600 })).id;
   /** Returns the leases in the queue, as n1 has it. */
   const queued = async () =>
     (await cutOff!.call("range", { ...QUEUE, serializable: true })).kvs.map(({ lease }) => lease);
+  const started = owned.move();
   return {
-    nodes,
+    links,
     cutOff: cutOff!,
     other: other!,
     grant,
     queued,
     untilQueued: (count: number) =>
       until(`${count} contenders`, async () => (await queued()).length === count),
-    [Symbol.asyncDispose]: () => owned.disposeAsync(),
+    [Symbol.asyncDispose]: () => started.disposeAsync(),
   };
 }
 
 heavy.test("only a serializable read is answered from the state of a node that is cut off", async () => {
   await using cluster = await startCluster();
-  const { nodes, cutOff, other } = cluster;
+  const { links, cutOff, other } = cluster;
   const id = await cluster.grant();
   await cutOff.call("put", { key: "k", value: "old" });
-  nodes.hold(BOTH_WAYS);
+  links.hold(BOTH_WAYS);
   await other.call("put", { key: "k", value: "new" });
   await other.call("leaseRevoke", { id });
   const range = cutOff.call("range", { key: "k" });
   const txn = cutOff.call("txn", { success: [{ requestRange: { key: "k" } }] });
   const lease = cutOff.call("leaseTimeToLive", { id });
   const local = await cutOff.call("range", { key: "k", serializable: true });
-  nodes.release();
+  links.release();
   const ranges = [local, await range, (await txn).responses[0]!.responseRange!];
   assertEquals(ranges.map(({ kvs }) => text(kvs[0]!.value)), ["old", "new", "new"]);
   assertEquals((await lease).ttl, -1);
@@ -51,39 +55,39 @@ heavy.test("only a serializable read is answered from the state of a node that i
 
 heavy.test("a node that is cut off grants no lock whose lease has ended elsewhere", async () => {
   await using cluster = await startCluster();
-  const { nodes, cutOff, other, grant } = cluster;
+  const { links, cutOff, other, grant } = cluster;
   const { key } = await other.call("lock", { name: "q", lease: await grant() });
   const id = await grant();
   const waiting = cutOff.call("lock", { name: "q", lease: id });
   await cluster.untilQueued(2);
   // Its contender has its response, and n1 learns that it is first, but not that it has lost its lease.
   await cutOff.call("put", { key: "k" });
-  nodes.hold((from) => from === "n1");
+  links.hold((from) => from === "n1");
   await other.call("unlock", { key });
   await other.call("put", { key: "k" });
   await cluster.untilQueued(1);
-  nodes.hold(BOTH_WAYS);
+  links.hold(BOTH_WAYS);
   await other.call("leaseRevoke", { id });
   await other.call("lock", { name: "q", lease: await grant() });
-  nodes.release();
+  links.release();
   await assertRejects(() => waiting, Error, "expired");
 });
 
 for (const method of ["lock", "campaign"] as const) {
   heavy.test(`an abandoned ${method} leaves the key with which a later call has won at another node`, async () => {
     await using cluster = await startCluster();
-    const { nodes, cutOff, other, grant } = cluster;
+    const { links, cutOff, other, grant } = cluster;
     const [first, lease] = [await grant(), await grant()];
     await other.call(method, { name: "q", lease: first });
     const abandoned = cutOff.open(method).send({ name: "q", lease }).end();
     await cluster.untilQueued(2);
     await cutOff.call("put", { key: "k" });
-    nodes.hold(BOTH_WAYS);
+    links.hold(BOTH_WAYS);
     abandoned.stream.close(8);
     await other.call("leaseRevoke", { id: first });
     await other.call(method, { name: "q", lease });
     await cluster.queued();
-    nodes.release();
+    links.release();
     // n1 forwards this write after its deletion.
     await cutOff.call("put", { key: "k" });
     assertEquals(await cluster.queued(), [lease]);
@@ -92,16 +96,16 @@ for (const method of ["lock", "campaign"] as const) {
 
 Deno.test("a holder that asks another node again, and gives up there, keeps its lock", async () => {
   await using cluster = await startCluster();
-  const { nodes, cutOff, other } = cluster;
+  const { links, cutOff, other } = cluster;
   const lease = await cluster.grant();
   await other.call("lock", { name: "q", lease });
   // n1 forwards the call's first write, and gets the result only after its client has left.
-  nodes.hold((_, to) => to === "n1");
+  links.hold((_, to) => to === "n1");
   const again = cutOff.open("lock").send({ name: "q", lease }).end();
   await cluster.queued();
   again.stream.close(8);
   await cluster.queued();
-  nodes.release();
+  links.release();
   for (let writes = 0; writes < 4; writes++) await cutOff.call("put", { key: "k" });
   assertEquals(await cluster.queued(), [lease]);
 });

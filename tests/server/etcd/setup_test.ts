@@ -3,8 +3,7 @@
 import { createHash } from "node:crypto";
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { concatBytes } from "@raftkv/core/bytes";
-import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
-import { Ports } from "../../support/harness/ports.ts";
+import { IDS, InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { Gateway } from "../../support/etcd/gateway.ts";
 import { GrpcClient } from "../../support/etcd/grpc.ts";
@@ -35,12 +34,7 @@ Deno.test("the limits of operations and bytes are etcd's, until settings raise t
 
 slow.test("the largest transaction reaches all members, and a larger entry is refused", async () => {
   await using site = new InProcessCluster();
-  using ports = new Ports();
-  const hosts = ports.numbers.slice(0, 3).map((port) => `127.0.0.1:${port}`);
-  const cluster = hosts.map((host, at) => `n${at + 1}=http://${host}`).join();
-  const nodes = await Promise.all(
-    hosts.map((listen, at) => site.start({ id: `n${at + 1}`, listen, cluster, ...RAISED })),
-  );
+  const nodes = await site.startMembers(IDS, RAISED);
   await site.connect(nodes[0]!).put("ready", true);
   for (const { url } of nodes) {
     using etcd = new GrpcClient(url);
@@ -147,9 +141,7 @@ Deno.test("probes take etcd's parameters and name each check", async () => {
 
 Deno.test("a node without a leader passes only the probes that need none", async () => {
   await using site = new InProcessCluster();
-  using ports = new Ports();
-  const [listen = "", other] = ports.numbers.map((port) => `127.0.0.1:${port}`);
-  const { url } = await site.start({ listen, cluster: `n1=http://${listen},n2=http://${other}` });
+  const { url } = await site.startAt("n1", { cluster: site.list(["n1", "n2"]) });
   const statuses = {
     "health?serializable=true": 200,
     "health?serializable=false": 503,

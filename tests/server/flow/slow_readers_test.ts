@@ -3,17 +3,15 @@
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { SNAPSHOT_READ } from "@raftkv/core/kv-connect";
-import { loadNodeConfig } from "@raftkv/server";
 import { Buffer } from "node:buffer";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { ByteBudget } from "../../../server/flow/byte_budget.ts";
-import { systemHost } from "../../../server/host/system_host.ts";
-import { startNodeOn } from "../../../server/node/start_node.ts";
+import type { StoreNode } from "../../../server/node/start_node.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { framed, GrpcClient } from "../../support/harness/protocols/grpc_client.ts";
 import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
-import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { until } from "../../support/harness/until.ts";
 import { ManualClock } from "../../support/host.ts";
 import {
@@ -36,9 +34,8 @@ const RANGE = { key: "k/", rangeEnd: "k0" };
 /** Starts a node with a large value of each encoding, and a database of Deno KV. */
 async function startSubject() {
   const owned = new AsyncDisposableStack();
-  const flags = { listen: "127.0.0.1:0", data: owned.use(new TemporaryDirectory()).path };
-  const node = await startNodeOn(systemHost, loadNodeConfig({ flags, env: {}, file: null }));
-  owned.defer(() => node.close());
+  const site = owned.use(new InProcessCluster({ security: "none" }));
+  const node = await site.start() as StoreNode;
   const grpc = () => owned.use(new GrpcClient(node.url));
   using kv = await openRemote(node.url);
   const write = kv.atomic().set(["expiring"], 1, { expireIn: 3_600_000 });

@@ -1,24 +1,20 @@
 // Rules of HTTP that hold for every route of a running node.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { loadNodeConfig, startNode } from "@raftkv/server";
 import { ROUTES } from "../../../server/operations/routes.ts";
+import { IN_MEMORY, InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { head, rawExchange } from "../../support/harness/protocols/raw_http.ts";
 
 /** Gives the URL of a new node with the key `a` and the lease 1. */
 function rule(name: string, run: (url: string) => Promise<void>): void {
   Deno.test(name, async () => {
-    const flags = { listen: "127.0.0.1:0", data: ":memory:" };
-    const node = await startNode(loadNodeConfig({ flags, env: {}, file: null }));
-    try {
-      await until("the node to lead", async () => (await fetch(`${node.url}/health`)).ok);
-      await send(`${node.url}/v1/leases`, { method: "POST", body: '{"ttl":1000}' });
-      await send(`${node.url}/v1/kv/a`, { method: "PUT", body: '{"value":"text"}' });
-      await run(node.url);
-    } finally {
-      await node.close();
-    }
+    await using site = new InProcessCluster(IN_MEMORY);
+    const node = await site.start();
+    await until("the node to lead", async () => (await fetch(`${node.url}/health`)).ok);
+    await send(`${node.url}/v1/leases`, { method: "POST", body: '{"ttl":1000}' });
+    await send(`${node.url}/v1/kv/a`, { method: "PUT", body: '{"value":"text"}' });
+    await run(node.url);
   });
 }
 

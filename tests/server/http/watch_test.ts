@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
-import { loadNodeConfig, startNode } from "@raftkv/server";
 import { type AppUnderTest, appUnderTest, assertFailure } from "../app_under_test.ts";
+import { IN_MEMORY, InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { heavy } from "../../support/heavy.ts";
 
 interface Line {
@@ -254,8 +254,8 @@ function cuttable(target: string) {
 }
 
 Deno.test("an EventSource that lost its connection goes on where it was, by itself", async () => {
-  const flags = { data: ":memory:", listen: "127.0.0.1:0" };
-  const node = await startNode(loadNodeConfig({ flags, env: {}, file: null }));
+  await using site = new InProcessCluster(IN_MEMORY);
+  const node = await site.start();
   const way = cuttable(node.url);
   const put = async (value: number) => {
     const body = JSON.stringify({ value });
@@ -287,7 +287,6 @@ Deno.test("an EventSource that lost its connection goes on where it was, by itse
   assertEquals(seen, [[0], [1], [2], [3], [4]]);
   source.close();
   await way.close();
-  await node.close();
 });
 
 Deno.test("a client that leaves is waited for no longer", async () => {
@@ -304,8 +303,8 @@ Deno.test("a client that leaves is waited for no longer", async () => {
 });
 
 Deno.test("a watch over a socket ends with its node, and holds it up no longer than that", async () => {
-  const flags = { data: ":memory:", listen: "127.0.0.1:0" };
-  const node = await startNode(loadNodeConfig({ flags, env: {}, file: null }));
+  await using site = new InProcessCluster(IN_MEMORY);
+  const node = await site.start();
   const body = '{"value":1}';
   const put = await fetch(`${node.url}/v1/kv/a?ttl=60`, { method: "PUT", body });
   const { revision } = await put.json();

@@ -2,10 +2,10 @@
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { LIMITS } from "@raftkv/core";
-import { loadNodeConfig, startNode } from "@raftkv/server";
 import type { HttpRequest } from "../../../server/listener/message.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS, type ListenerOptions } from "../../../server/listener/options.ts";
+import { IN_MEMORY, InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { curl, type CurlAnswer, startCurl } from "./curl.ts";
 import {
@@ -91,27 +91,23 @@ const REQUESTS: readonly (readonly string[])[] = [
 
 /** Sends all requests to a new node, and returns what it answers. */
 async function answersOver(version: "--http1.1" | "--http2-prior-knowledge", directory: string) {
-  const flags = { listen: "127.0.0.1:0", data: ":memory:" };
-  const node = await startNode(loadNodeConfig({ flags, env: {}, file: null }));
-  try {
-    // The node writes its port into the log, where it must come before the requests.
-    await until("the node to announce its address", async () => {
-      const { members, committed } = await (await fetch(`${node.url}/cluster/members`)).json();
-      return committed === true && members[0].url === node.url;
-    });
-    const answers = [];
-    for (const request of REQUESTS) {
-      const args = request.slice(0, -1).map((arg) => arg.replace(/^@/, `@${directory}/`));
-      const answer = await curl([version, ...args, `${node.url}${request.at(-1)}`]);
-      answers.push(comparable(answer, new URL(node.url).port));
-    }
-    return {
-      answers,
-      watched: await watchedOver(version, `${node.url}/v1/watch?key=a&revision=2`),
-    };
-  } finally {
-    await node.close();
+  await using site = new InProcessCluster(IN_MEMORY);
+  const node = await site.start();
+  // The node writes its port into the log, where it must come before the requests.
+  await until("the node to announce its address", async () => {
+    const { members, committed } = await (await fetch(`${node.url}/cluster/members`)).json();
+    return committed === true && members[0].url === node.url;
+  });
+  const answers = [];
+  for (const request of REQUESTS) {
+    const args = request.slice(0, -1).map((arg) => arg.replace(/^@/, `@${directory}/`));
+    const answer = await curl([version, ...args, `${node.url}${request.at(-1)}`]);
+    answers.push(comparable(answer, new URL(node.url).port));
   }
+  return {
+    answers,
+    watched: await watchedOver(version, `${node.url}/v1/watch?key=a&revision=2`),
+  };
 }
 
 /** Returns the first messages of a watch: its beginning, the write and the deletion of the key. */

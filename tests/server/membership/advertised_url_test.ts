@@ -5,101 +5,60 @@ import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { copy } from "@std/fs/copy";
 import { ApiError, type MembersAnswer } from "@raftkv/core/api";
 import { configurationOf, type LogIndex, type Member, type NodeId } from "@raftkv/core/raft";
-import {
-  ConfigError,
-  loadNodeConfig,
-  type NodeEvent,
-  type RunningNode,
-  RunsTwiceError,
-  startNode,
-} from "@raftkv/server";
+import { ConfigError, RunsTwiceError } from "@raftkv/server";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { AdvertisedUrlUpdater } from "../../../server/membership/advertised_url.ts";
-import { Ports } from "../../support/harness/ports.ts";
+import {
+  electionTimeout,
+  type Flags,
+  IDS,
+  InProcessCluster,
+  type InProcessOptions,
+} from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { heavy } from "../../support/heavy.ts";
 
-const IDS = ["n1", "n2", "n3"] as const;
-type Id = typeof IDS[number];
+const OPTIONS: InProcessOptions = {
+  security: "none",
+  flags: { "heartbeat-ms": "50", ...electionTimeout(300, 600) },
+};
 
-/** Three members, each with a directory that it keeps wherever it goes. */
-class Movers implements AsyncDisposable {
-  readonly events: NodeEvent[] = [];
-  readonly #root = Deno.makeTempDirSync({ prefix: "raftkv_" });
-  readonly #ports = new Ports();
-  readonly #running = new Map<string, RunningNode>();
+/** Returns the URL of a member after it has moved. */
+function newUrl(site: InProcessCluster, id: string): string {
+  return site.url(`${id} moved`);
+}
 
-  /** The URL of a member at first, or after it has moved. */
-  url(id: Id, isMoved = false): string {
-    return `http://127.0.0.1:${this.#ports.numbers[Number(id[1]) + (isMoved ? 3 : 0)]}`;
-  }
+function listenAt(url: string): Flags {
+  return { listen: new URL(url).host };
+}
 
-  list({ moved }: { readonly moved: readonly Id[] }): string {
-    return IDS.map((id) => `${id}=${this.url(id, moved.includes(id))}`).join(",");
-  }
+function moveTo(url: string): Flags {
+  return { ...listenAt(url), advertise: url };
+}
 
-  /** Starts a cluster of three, and waits until all have met and hold each other in their logs. */
-  async begin(): Promise<void> {
-    const cluster = this.list({ moved: [] });
-    for (const id of IDS) await this.start(id, this.url(id), { id, cluster });
-    await this.settled({ moved: [] });
-    await until("all to have met", async () => {
-      const { members } = await membersAt(this.url("n1"));
-      return members.every(({ incarnation }) => incarnation !== undefined);
+/** Starts a cluster of three, and waits until all have met and hold each other in their logs. */
+async function begin(site: InProcessCluster): Promise<void> {
+  for (const id of IDS) await site.startMember(id);
+  await settled(site, { moved: [] });
+  await until("all to have met", async () => {
+    const { members } = await membersAt(site.url("n1"));
+    return members.every(({ incarnation }) => incarnation !== undefined);
+  });
+}
+
+/** Waits until every member knows where each of them is, and takes a write. */
+function settled(site: InProcessCluster, { moved }: { readonly moved: readonly string[] }) {
+  return settledAt(IDS.map((id) => moved.includes(id) ? newUrl(site, id) : site.url(id)));
+}
+
+/** The same for any URLs, in the order of the ids. */
+async function settledAt(places: readonly string[]): Promise<void> {
+  for (const url of places) {
+    await until(`the members to be known at ${url}`, async () => {
+      const { members } = await membersAt(url);
+      return members.map((member) => member.url).join() === places.join();
     });
-  }
-
-  async start(
-    id: Id | "copy",
-    url: string,
-    flags: Readonly<Record<string, string>>,
-  ): Promise<void> {
-    const config = loadNodeConfig({
-      flags: {
-        listen: new URL(url).host,
-        data: `${this.#root}/${id}`,
-        "heartbeat-ms": "50",
-        "election-timeout-ms-min": "300",
-        "election-timeout-ms-max": "600",
-        ...flags,
-      },
-      env: {},
-      file: null,
-    });
-    const node = await startNode(config, { onEvent: (event) => void this.events.push(event) });
-    this.#running.set(id, node);
-  }
-
-  /** Copies a member's directory to that of nobody yet, as cloning its machine does. */
-  async copy(from: Id, to: string): Promise<void> {
-    await copy(`${this.#root}/${from}`, `${this.#root}/${to}`);
-  }
-
-  async stop(...ids: readonly string[]): Promise<void> {
-    await Promise.all(ids.map((id) => this.#running.get(id)?.close()));
-    for (const id of ids) this.#running.delete(id);
-  }
-
-  /** Waits until every member knows where each of them is, and takes a write. */
-  async settled({ moved }: { readonly moved: readonly Id[] }): Promise<void> {
-    await this.settledAt(IDS.map((id) => this.url(id, moved.includes(id))));
-  }
-
-  /** The same for any URLs, in the order of the ids. */
-  async settledAt(places: readonly string[]): Promise<void> {
-    for (const url of places) {
-      await until(`the members to be known at ${url}`, async () => {
-        const { members } = await membersAt(url);
-        return members.map((member) => member.url).join() === places.join();
-      });
-      await until("a write", () => put(url, "k"));
-    }
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.stop(...this.#running.keys());
-    this.#ports[Symbol.dispose]();
-    await Deno.remove(this.#root, { recursive: true });
+    await until("a write", () => put(url, "k"));
   }
 }
 
@@ -118,89 +77,87 @@ async function put(url: string, key: string): Promise<boolean> {
 }
 
 heavy.test("a member with a new URL connects to the others, though its id is the greatest", async () => {
-  await using cluster = new Movers();
-  await cluster.begin();
-  await cluster.stop("n3");
-  const url = cluster.url("n3", true);
-  await cluster.start("n3", url, { advertise: url });
-  await cluster.settled({ moved: ["n3"] });
+  await using site = new InProcessCluster(OPTIONS);
+  await begin(site);
+  await site.stop("n3");
+  const url = newUrl(site, "n3");
+  await site.startAt("n3", moveTo(url));
+  await settled(site, { moved: ["n3"] });
 });
 
 heavy.test("a member with data moves under its old list, and a node without data is refused", async () => {
-  await using nodes = new Movers();
-  await nodes.begin();
-  await nodes.stop("n2");
-  const advertise = nodes.url("n2", true);
-  const flags = { id: "n2", cluster: nodes.list({ moved: [] }), advertise };
+  await using site = new InProcessCluster(OPTIONS);
+  await begin(site);
+  await site.stop("n2");
+  const flags = { id: "n2", cluster: site.list(), ...moveTo(newUrl(site, "n2")) };
   for (const heal of ["on", "off"]) {
-    const empty = () => nodes.start("copy", advertise, { ...flags, heal });
-    await assertRejects(empty, ConfigError, `another URL for this node: "${nodes.url("n2")}"`);
+    const empty = () => site.startAt("copy", { ...flags, heal });
+    await assertRejects(empty, ConfigError, `another URL for this node: "${site.url("n2")}"`);
   }
   for (let start = 0; start < 2; start++) {
-    await nodes.start("n2", advertise, { ...flags, heal: "on" });
-    await nodes.settled({ moved: ["n2"] });
-    await nodes.stop("n2");
+    await site.startAt("n2", { ...flags, heal: "on" });
+    await settled(site, { moved: ["n2"] });
+    await site.stop("n2");
   }
 });
 
 heavy.test("a majority with new URLs finds the member that stayed, and each other through it", async () => {
-  await using cluster = new Movers();
-  await cluster.begin();
-  await cluster.stop("n2", "n3");
-  for (const id of ["n2", "n3"] as const) {
-    const url = cluster.url(id, true);
-    await cluster.start(id, url, { advertise: url });
+  await using site = new InProcessCluster(OPTIONS);
+  await begin(site);
+  await site.stop("n2", "n3");
+  for (const id of ["n2", "n3"]) {
+    const url = newUrl(site, id);
+    await site.startAt(id, moveTo(url));
   }
-  await cluster.settled({ moved: ["n2", "n3"] });
+  await settled(site, { moved: ["n2", "n3"] });
 });
 
 heavy.test("members that all have new URLs find each other by a corrected list", async () => {
-  await using nodes = new Movers();
-  await nodes.begin();
-  await nodes.stop(...IDS);
-  const cluster = nodes.list({ moved: IDS });
-  for (const id of IDS) await nodes.start(id, nodes.url(id, true), { id, cluster });
-  await nodes.settled({ moved: IDS });
+  await using site = new InProcessCluster(OPTIONS);
+  await begin(site);
+  await site.stop(...IDS);
+  const cluster = IDS.map((id) => `${id}=${newUrl(site, id)}`).join();
+  for (const id of IDS) await site.startMember(id, { ...listenAt(newUrl(site, id)), cluster });
+  await settled(site, { moved: IDS });
 });
 
 heavy.test("members that all have new URLs find each other by the URL of one of them", async () => {
-  await using nodes = new Movers();
-  await nodes.begin();
-  await nodes.stop(...IDS);
-  const join = nodes.url("n2", true);
+  await using site = new InProcessCluster(OPTIONS);
+  await begin(site);
+  await site.stop(...IDS);
+  const join = newUrl(site, "n2");
   for (const id of IDS) {
-    const url = nodes.url(id, true);
-    await nodes.start(id, url, { advertise: url, join });
+    const url = newUrl(site, id);
+    await site.startAt(id, { ...moveTo(url), join });
   }
-  await nodes.settled({ moved: IDS });
+  await settled(site, { moved: IDS });
 });
 
 heavy.test("a copy of a node that starts under another URL ends while the original runs", async () => {
-  await using cluster = new Movers();
-  await cluster.begin();
-  await cluster.stop("n3");
-  await cluster.copy("n3", "copy");
-  await cluster.start("n3", cluster.url("n3"), {});
-  const advertise = cluster.url("n3", true);
-  const copied = cluster.start("copy", advertise, { advertise });
+  await using site = new InProcessCluster(OPTIONS);
+  await begin(site);
+  await site.stop("n3");
+  await copy(site.path("n3"), site.path("copy"));
+  await site.startAt("n3");
+  const advertise = newUrl(site, "n3");
+  const copied = site.startAt("copy", moveTo(advertise));
   const { message } = await assertRejects(() => copied, RunsTwiceError);
-  assertStringIncludes(message, cluster.url("n3"));
-  await cluster.settled({ moved: [] });
+  assertStringIncludes(message, site.url("n3"));
+  await settled(site, { moved: [] });
 });
 
 heavy.test("an outdated list does not undo a later change of an operator", async () => {
-  await using nodes = new Movers();
-  await nodes.begin();
-  const cluster = nodes.list({ moved: [] });
-  await nodes.stop("n3");
-  const url = nodes.url("n3", true);
-  await nodes.start("n3", url, { advertise: url });
-  await nodes.settled({ moved: ["n3"] });
-  await nodes.stop("n3");
+  await using site = new InProcessCluster(OPTIONS);
+  await begin(site);
+  await site.stop("n3");
+  const url = newUrl(site, "n3");
+  await site.startAt("n3", moveTo(url));
+  await settled(site, { moved: ["n3"] });
+  await site.stop("n3");
   // Its unit has the old list still; only where it listens was changed.
-  await nodes.start("n3", url, { id: "n3", cluster });
-  await nodes.settled({ moved: ["n3"] });
-  assertEquals(nodes.events.filter(({ kind }) => kind === "internal_error"), []);
+  await site.startMember("n3", listenAt(url));
+  await settled(site, { moved: ["n3"] });
+  assertEquals(site.events.filter(({ kind }) => kind === "internal_error"), []);
 });
 
 function replicaOfN1(members: readonly Member[], leaderId: string) {
@@ -234,26 +191,28 @@ Deno.test("a move that meets no leader, or has taken effect already, is no error
 });
 
 heavy.test("three members rotate their addresses under a corrected list", async () => {
-  await using nodes = new Movers();
-  await nodes.begin();
-  await nodes.stop(...IDS);
-  const places = [nodes.url("n2"), nodes.url("n3"), nodes.url("n1")];
+  await using site = new InProcessCluster(OPTIONS);
+  await begin(site);
+  await site.stop(...IDS);
+  const places = [site.url("n2"), site.url("n3"), site.url("n1")];
   const cluster = IDS.map((id, at) => `${id}=${places[at]}`).join();
-  await Promise.all(IDS.map((id, at) => nodes.start(id, places[at]!, { id, cluster })));
-  await nodes.settledAt(places);
-  assertEquals(nodes.events.filter(({ kind }) => kind === "internal_error"), []);
+  await Promise.all(
+    IDS.map((id, at) => site.startMember(id, { ...listenAt(places[at]!), cluster })),
+  );
+  await settledAt(places);
+  assertEquals(site.events.filter(({ kind }) => kind === "internal_error"), []);
 });
 
 heavy.test("a member takes the address of one that is down, which returns at a third", async () => {
-  await using nodes = new Movers();
-  await nodes.begin();
-  await nodes.stop("n2", "n3");
-  const [first, taken, third] = [nodes.url("n1"), nodes.url("n3"), nodes.url("n3", true)];
-  await nodes.start("n2", taken, { advertise: taken });
+  await using site = new InProcessCluster(OPTIONS);
+  await begin(site);
+  await site.stop("n2", "n3");
+  const [first, taken, third] = [site.url("n1"), site.url("n3"), newUrl(site, "n3")];
+  await site.startAt("n2", moveTo(taken));
   await until("the exchange", async () => (await membersAt(first)).members[1]?.url === taken);
-  await nodes.start("n3", third, { advertise: third });
-  await nodes.settledAt([first, taken, third]);
-  assertEquals(nodes.events.filter(({ kind }) => kind === "internal_error"), []);
+  await site.startAt("n3", moveTo(third));
+  await settledAt([first, taken, third]);
+  assertEquals(site.events.filter(({ kind }) => kind === "internal_error"), []);
 });
 
 /** Returns the requests of n1 for the URL of n2, which takes that URL back after the first. */

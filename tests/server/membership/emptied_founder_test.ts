@@ -2,99 +2,108 @@
 
 import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
 import { NotAMemberError } from "@raftkv/server";
+import { IDS, InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
-import { Hosts, IDS, RECOVER } from "./hosts.ts";
+import {
+  clientOf,
+  keysAt,
+  RECOVER,
+  recoverAlone,
+  untilEnded,
+  untilRefused,
+  untilVoters,
+  withTls,
+} from "./volumes.ts";
 import { heavy } from "../../support/heavy.ts";
 
-async function startFounder(hosts: Hosts, heal: "on" | "off"): Promise<void> {
-  await hosts.startWith("n1", { advertise: hosts.url("n1"), heal });
+async function startFounder(site: InProcessCluster, heal: "on" | "off"): Promise<void> {
+  await site.startAt("n1", { advertise: site.url("n1"), heal });
 }
 
-async function found(hosts: Hosts, key: string): Promise<void> {
-  await startFounder(hosts, "off");
-  await until("a write", () => hosts.client("n1").put(key, 1));
+async function found(site: InProcessCluster, key: string): Promise<void> {
+  await startFounder(site, "off");
+  await until("a write", () => clientOf(site, "n1").put(key, 1));
 }
 
-async function startJoiners(hosts: Hosts, ids: readonly string[]): Promise<void> {
+async function startJoiners(site: InProcessCluster, ids: readonly string[]): Promise<void> {
   for (const id of ids) {
-    await hosts.startWith(id, { join: hosts.url("n1"), advertise: hosts.url(id) });
+    await site.startAt(id, { join: site.url("n1"), advertise: site.url(id) });
   }
 }
 
-async function grow(hosts: Hosts): Promise<void> {
-  await startJoiners(hosts, ["n2", "n3"]);
-  for (const id of IDS) await hosts.untilVoters(id, 3);
+async function grow(site: InProcessCluster): Promise<void> {
+  await startJoiners(site, ["n2", "n3"]);
+  for (const id of IDS) await untilVoters(site, id, 3);
 }
 
 for (const store of ["new", "recovered"]) {
   heavy.test(`the emptied founder of a ${store} store heals through the peers that dial it`, async () => {
-    await using hosts = new Hosts();
-    await found(hosts, "old");
+    await using site = new InProcessCluster(withTls());
+    await found(site, "old");
     if (store === "recovered") {
-      await hosts.stop("n1");
-      await hosts.recover("n1");
+      await site.stop("n1");
+      await recoverAlone(site, "n1");
     }
-    await grow(hosts);
-    await hosts.wipe("n1");
-    await startFounder(hosts, "on");
+    await grow(site);
+    await site.wipe("n1");
+    await startFounder(site, "on");
     await until("its former self to leave", async () => {
-      const { members } = await hosts.client("n1").members();
+      const { members } = await clientOf(site, "n1").members();
       return members.every(({ id }) => id !== "n1");
     });
-    await hosts.stop("n1");
-    await startFounder(hosts, "on");
-    assertEquals(await hosts.keysAt("n1"), ["old"]);
-    assertMatch((await hosts.client("n1").health()).nodeId, /^n1\./);
+    await site.stop("n1");
+    await startFounder(site, "on");
+    assertEquals(await keysAt(site, "n1"), ["old"]);
+    assertMatch((await clientOf(site, "n1").health()).nodeId, /^n1\./);
   });
 }
 
 heavy.test("an emptied founder yields once its old peers have a quorum, and keeps its files", async () => {
-  await using hosts = new Hosts();
-  await found(hosts, "old");
-  await grow(hosts);
-  await hosts.stop(...IDS);
-  await hosts.wipe("n1");
-  await found(hosts, "new");
-  await startJoiners(hosts, ["n2"]);
-  await hosts.refusal("Its URL leads to another store");
-  assertEquals(await hosts.keysAt("n1"), ["new"]);
+  await using site = new InProcessCluster(withTls());
+  await found(site, "old");
+  await grow(site);
+  await site.stop(...IDS);
+  await site.wipe("n1");
+  await found(site, "new");
+  await startJoiners(site, ["n2"]);
+  await untilRefused(site, "Its URL leads to another store");
+  assertEquals(await keysAt(site, "n1"), ["new"]);
 
-  await startJoiners(hosts, ["n3"]);
-  await hosts.ended("n1", "knows n1 by another data directory");
-  await assertRejects(() => startFounder(hosts, "on"), NotAMemberError);
-  await hosts.recover("n1");
-  assertEquals(await hosts.keysAt("n1"), ["new"]);
-  for (const id of ["n2", "n3"]) assertEquals(await hosts.keysAt(id), ["old"]);
+  await startJoiners(site, ["n3"]);
+  await untilEnded(site, "n1", "knows n1 by another data directory");
+  await assertRejects(() => startFounder(site, "on"), NotAMemberError);
+  await recoverAlone(site, "n1");
+  assertEquals(await keysAt(site, "n1"), ["new"]);
+  for (const id of ["n2", "n3"]) assertEquals(await keysAt(site, id), ["old"]);
 });
 
 /** The founder starts once without its volume, and two nodes join it. Then the volume returns. */
-async function growByAccident(hosts: Hosts): Promise<void> {
-  await found(hosts, "old");
-  await moveAside(hosts, "n1", "volume");
-  await found(hosts, "new");
-  await grow(hosts);
-  const { storeId } = await hosts.client("n1").status();
-  await moveAside(hosts, "n1", "accident");
-  await Deno.rename(hosts.site.path("volume"), hosts.site.path("n1"));
-  await startFounder(hosts, "on");
-  await hosts.ended("n1", "There are two stores, and it cannot tell which one you want");
-  const { message } = await assertRejects(() => startFounder(hosts, "on"), NotAMemberError);
+async function growByAccident(site: InProcessCluster): Promise<void> {
+  await found(site, "old");
+  await moveAside(site, "n1", "volume");
+  await found(site, "new");
+  await grow(site);
+  const { storeId } = await clientOf(site, "n1").status();
+  await moveAside(site, "n1", "accident");
+  await Deno.rename(site.path("volume"), site.path("n1"));
+  await startFounder(site, "on");
+  await untilEnded(site, "n1", "There are two stores, and it cannot tell which one you want");
+  const { message } = await assertRejects(() => startFounder(site, "on"), NotAMemberError);
   assertMatch(message, /This directory has the store \w+ at revision \d+ \(members: n1\)/);
   assertStringIncludes(message, `a quorum in the store ${storeId} at revision`);
   assertStringIncludes(message, `run ${RECOVER} on this directory`);
 }
 
-async function moveAside(hosts: Hosts, id: string, name = `${id}.aside`): Promise<void> {
-  await hosts.stop(id);
-  await Deno.rename(hosts.site.path(id), hosts.site.path(name));
+async function moveAside(site: InProcessCluster, id: string, name = `${id}.aside`): Promise<void> {
+  await site.stop(id);
+  await Deno.rename(site.path(id), site.path(name));
 }
 
-async function assertServes(hosts: Hosts, key: string): Promise<void> {
-  for (const id of IDS) await hosts.untilVoters(id, 3);
-  for (const id of IDS) assertEquals(await hosts.keysAt(id), [key]);
-  const { site } = hosts;
-  const endpoints = IDS.map((id) => hosts.url(id)).join();
+async function assertServes(site: InProcessCluster, key: string): Promise<void> {
+  for (const id of IDS) await untilVoters(site, id, 3);
+  for (const id of IDS) assertEquals(await keysAt(site, id), [key]);
+  const endpoints = IDS.map((id) => site.url(id)).join();
   const env = {
     RAFTKV_ENDPOINTS: endpoints,
     RAFTKV_TOKEN: site.root,
@@ -105,26 +114,26 @@ async function assertServes(hosts: Hosts, key: string): Promise<void> {
 
 // These follow "Two stores" in docs/troubleshooting.md.
 heavy.test("an operator keeps the store of a founder that has yielded", async () => {
-  await using hosts = new Hosts();
-  await growByAccident(hosts);
-  for (const id of ["n2", "n3"]) await moveAside(hosts, id);
-  await assertRejects(() => startFounder(hosts, "on"), NotAMemberError);
-  await hosts.recover("n1");
-  await startJoiners(hosts, ["n2", "n3"]);
-  await assertServes(hosts, "old");
+  await using site = new InProcessCluster(withTls());
+  await growByAccident(site);
+  for (const id of ["n2", "n3"]) await moveAside(site, id);
+  await assertRejects(() => startFounder(site, "on"), NotAMemberError);
+  await recoverAlone(site, "n1");
+  await startJoiners(site, ["n2", "n3"]);
+  await assertServes(site, "old");
 });
 
 heavy.test("an operator keeps the store to which a founder has yielded", async () => {
-  await using hosts = new Hosts();
-  await growByAccident(hosts);
-  await moveAside(hosts, "n1");
-  await hosts.startWith("n1", {
-    join: hosts.url("n2"),
+  await using site = new InProcessCluster(withTls());
+  await growByAccident(site);
+  await moveAside(site, "n1");
+  await site.startAt("n1", {
+    join: site.url("n2"),
     replaces: "n1",
-    advertise: hosts.url("n1"),
+    advertise: site.url("n1"),
   });
   await until("its former self to leave", async () => {
-    return (await hosts.client("n2").members()).members.every(({ id }) => id !== "n1");
+    return (await clientOf(site, "n2").members()).members.every(({ id }) => id !== "n1");
   });
-  await assertServes(hosts, "new");
+  await assertServes(site, "new");
 });

@@ -3,82 +3,73 @@
 
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { JoinRefusedError, NotAMemberError, type RunningNode } from "@raftkv/server";
-import { Ports } from "../../support/harness/ports.ts";
+import { IDS, InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
-import { change, HASTY, inRole, members, Nodes, put, seen } from "./joining_nodes.ts";
+import { change, HASTY, inRole, JOINING, members, put, seen } from "./joining_nodes.ts";
 import { heavy } from "../../support/heavy.ts";
 
 const SECRET = "a secret of the cluster";
 
 Deno.test("a node joins with one URL, gets an id, catches up, votes and serves", async () => {
-  await using nodes = new Nodes();
-  const first = await nodes.start("a");
+  await using site = new InProcessCluster(JOINING);
+  const first = await site.startAt("a");
   assertEquals(await put(first, "before"), 200);
-  const second = await nodes.join("b", first);
+  const second = await site.startAt("b", { join: first.url });
   assertMatch(second.nodeId, /^n-[\da-f]{16}$/);
   // The space for a full disk, as in the directory of every other node.
-  const reserves = ["a", "b"].map((name) => Deno.statSync(`${nodes.directory(name)}/reserve`).size);
+  const reserves = ["a", "b"].map((name) => Deno.statSync(`${site.path(name)}/reserve`).size);
   assertEquals(reserves[1], reserves[0]);
   await inRole(first, second, "voter");
   await until("it to have what was there before", () => seen(second, "before"));
   assertEquals(await put(second, "after"), 200);
-  const third = await nodes.join("c", second);
+  const third = await site.startAt("c", { join: second.url });
   await inRole(second, third, "voter");
   assertEquals((await members(third)).members.length, 3);
-  const kinds = nodes.events.map(({ kind }) => kind);
+  const kinds = site.events.map(({ kind }) => kind);
   assert(kinds.includes("joined") && kinds.includes("catching_up"));
-  await until("it to say that it votes", () => nodes.events.some(({ kind }) => kind === "votes"));
+  await until("it to say that it votes", () => site.events.some(({ kind }) => kind === "votes"));
 });
 
 Deno.test("a restarted node is the same member, whatever URLs it has", async () => {
-  await using nodes = new Nodes();
-  const first = await nodes.start("a");
-  const second = await nodes.join("b", first);
+  await using site = new InProcessCluster(JOINING);
+  const first = await site.startAt("a");
+  const second = await site.startAt("b", { join: first.url });
   await inRole(first, second, "voter");
-  const listen = new URL(second.url).host;
   await second.close();
   // Without a majority nobody serves: only if it is the same member again, the write can succeed.
-  const again = await nodes.start("b", { flags: { listen } });
+  const again = await site.startAt("b");
   assertEquals([again.nodeId, again.url], [second.nodeId, second.url]);
   await until("a write", async () => await put(again, "k") === 200);
   await again.close();
-  const misled = await nodes.start("b", { flags: { listen, join: nodes.deadUrl } });
+  const misled = await site.startAt("b", { join: site.url("vacant") });
   await until("a write", async () => await put(misled, "k") === 200);
   assertEquals((await members(first)).members.length, 2);
 });
 
 Deno.test("a node that was stopped while it joined takes over its membership", async () => {
-  await using nodes = new Nodes();
-  const first = await nodes.start("a");
+  await using site = new InProcessCluster(JOINING);
+  const first = await site.startAt("a");
   const { members: [own] } = await members(first);
-  using ports = new Ports();
-  const listen = `127.0.0.1:${ports.numbers[0]}`;
   // It has its place, and not one entry of the log.
-  const url = `http://${listen}`;
+  const url = site.url("b");
   await change(first, { add: [{ url }] });
   const stop = new AbortController();
-  const join = { join: nodes.deadUrl, listen };
-  const starting = nodes.start("b", { flags: join, signal: stop.signal });
-  await until("it to try", () => nodes.events.some(({ kind }) => kind === "joining"));
+  const starting = site.startAt("b", { join: site.url("vacant") }, { signal: stop.signal });
+  await until("it to try", () => site.events.some(({ kind }) => kind === "joining"));
   stop.abort(new Error("stopped"));
   await assertRejects(() => starting, Error, "stopped");
-  const joined = await nodes.start("b", { flags: { ...join, join: first.url } });
+  const joined = await site.startAt("b", { join: first.url });
   await inRole(first, joined, "voter");
   const { members: after } = await members(first);
   assertEquals(after.map((member) => member.url).sort(), [own!.url, url].sort());
 });
 
 Deno.test("a node that waits to join refuses etcd's gateway in etcd's form", async () => {
-  await using nodes = new Nodes();
-  using ports = new Ports();
-  const listen = `127.0.0.1:${ports.numbers[0]}`;
+  await using site = new InProcessCluster(JOINING);
   const stop = new AbortController();
-  const starting = nodes.start("b", {
-    flags: { join: nodes.deadUrl, listen },
-    signal: stop.signal,
-  });
-  await until("it to try", () => nodes.events.some(({ kind }) => kind === "joining"));
-  const response = await fetch(`http://${listen}/v3/kv/range`, { method: "POST", body: "{}" });
+  const starting = site.startAt("b", { join: site.url("vacant") }, { signal: stop.signal });
+  await until("it to try", () => site.events.some(({ kind }) => kind === "joining"));
+  const response = await fetch(`${site.url("b")}/v3/kv/range`, { method: "POST", body: "{}" });
   const { code, message } = await response.json();
   stop.abort(new Error("stopped"));
   await assertRejects(() => starting, Error, "stopped");
@@ -86,13 +77,12 @@ Deno.test("a node that waits to join refuses etcd's gateway in etcd's form", asy
 });
 
 Deno.test("a URL belongs to one member only", async () => {
-  await using nodes = new Nodes();
-  const first = await nodes.start("a");
-  const second = await nodes.join("b", first);
+  await using site = new InProcessCluster(JOINING);
+  const first = await site.startAt("a");
+  const second = await site.startAt("b", { join: first.url });
   await inRole(first, second, "voter");
-  const advertise = { advertise: second.url };
   const refused = await assertRejects(
-    () => nodes.join("c", first, advertise),
+    () => site.startAt("c", { join: first.url, advertise: second.url }),
     JoinRefusedError,
     `is the URL of member ${second.nodeId}`,
   );
@@ -103,18 +93,21 @@ Deno.test("a URL belongs to one member only", async () => {
 });
 
 Deno.test("two nodes that join at once both become members, under two ids", async () => {
-  await using nodes = new Nodes();
-  const first = await nodes.start("a");
-  const [b, c] = await Promise.all([nodes.join("b", first), nodes.join("c", first)]);
+  await using site = new InProcessCluster(JOINING);
+  const first = await site.startAt("a");
+  const [b, c] = await Promise.all([
+    site.startAt("b", { join: first.url }),
+    site.startAt("c", { join: first.url }),
+  ]);
   await Promise.all([inRole(first, b, "voter"), inRole(first, c, "voter")]);
   assertEquals(new Set([first, b, c].map(({ nodeId }) => nodeId)).size, 3);
 });
 
 Deno.test("a removed member ends and reports it, leader or follower", async () => {
-  await using nodes = new Nodes();
-  const first = await nodes.start("a");
-  const second = await nodes.join("b", first);
-  const third = await nodes.join("c", first, HASTY);
+  await using site = new InProcessCluster(JOINING);
+  const first = await site.startAt("a");
+  const second = await site.startAt("b", { join: first.url });
+  const third = await site.startAt("c", { join: first.url, ...HASTY });
   await Promise.all([inRole(first, second, "voter"), inRole(first, third, "voter")]);
   await change(second, { remove: [third.nodeId] });
   const gone = await assertRejects(() => third.finished, NotAMemberError, "It was removed");
@@ -129,39 +122,37 @@ Deno.test("a removed member ends and reports it, leader or follower", async () =
 });
 
 Deno.test("a member that was removed while it was stopped learns of it, and causes no election", async () => {
-  await using nodes = new Nodes();
-  const first = await nodes.start("a");
-  const second = await nodes.join("b", first);
-  const third = await nodes.join("c", first);
+  await using site = new InProcessCluster(JOINING);
+  const first = await site.startAt("a");
+  const second = await site.startAt("b", { join: first.url });
+  const third = await site.startAt("c", { join: first.url });
   await Promise.all([inRole(first, second, "voter"), inRole(first, third, "voter")]);
-  const listen = new URL(third.url).host;
   await third.close();
   await change(first, { remove: [third.nodeId] });
   const leader = async () => await (await fetch(`${first.url}/cluster/leader`)).json();
   const before = await leader();
-  const back = await nodes.start("c", { flags: { listen, ...HASTY } });
+  const back = await site.startAt("c", HASTY);
   await assertRejects(() => back.finished, NotAMemberError, "It was removed");
   assertEquals(await leader(), before);
 });
 
 heavy.test("a node that lost its directory does not return under the old id, but as a new node", async () => {
-  await using nodes = new Nodes();
-  const first = await nodes.start("a");
-  const second = await nodes.join("b", first);
-  const third = await nodes.join("c", first);
+  await using site = new InProcessCluster(JOINING);
+  const first = await site.startAt("a");
+  const second = await site.startAt("b", { join: first.url });
+  const third = await site.startAt("c", { join: first.url });
   await Promise.all([inRole(first, second, "voter"), inRole(first, third, "voter")]);
-  const listen = new URL(third.url).host;
   await third.close();
-  const again = { listen, join: first.url };
-  await assertRejects(() => nodes.start("empty", { flags: again }), JoinRefusedError, "--replaces");
-  const mistaken = { flags: { listen: "127.0.0.1:0", join: first.url, replaces: "n9" } };
+  const again = { listen: site.address("c"), join: first.url };
+  await assertRejects(() => site.startAt("empty", again), JoinRefusedError, "--replaces");
+  const mistaken = { listen: "127.0.0.1:0", join: first.url, replaces: "n9" };
   await assertRejects(
-    () => nodes.start("other", mistaken),
+    () => site.startAt("other", mistaken),
     JoinRefusedError,
     "no member n9 to replace",
   );
   const flags = { ...again, replaces: third.nodeId };
-  const heir = await nodes.start("new", { flags });
+  const heir = await site.startAt("new", flags);
   await inRole(first, heir, "voter");
   const expected = [first, second, heir].map(({ nodeId }) => nodeId).sort();
   await until("the old member to have left", async () => {
@@ -171,97 +162,86 @@ heavy.test("a node that lost its directory does not return under the old id, but
 });
 
 heavy.test("a member that was stopped while all others were replaced returns with one URL", async () => {
-  await using nodes = new Nodes();
-  const first = await nodes.start("a");
-  const second = await nodes.join("b", first, HASTY);
-  const third = await nodes.join("c", first);
+  await using site = new InProcessCluster(JOINING);
+  const first = await site.startAt("a");
+  const second = await site.startAt("b", { join: first.url, ...HASTY });
+  const third = await site.startAt("c", { join: first.url });
   await Promise.all([inRole(first, second, "voter"), inRole(first, third, "voter")]);
-  const listen = new URL(third.url).host;
   await third.close();
-  const fourth = await nodes.join("d", first, { replaces: first.nodeId });
+  const fourth = await site.startAt("d", { join: first.url, replaces: first.nodeId });
   await assertRejects(() => first.finished, NotAMemberError);
-  const fifth = await nodes.join("e", fourth, { replaces: second.nodeId });
+  const fifth = await site.startAt("e", { join: fourth.url, replaces: second.nodeId });
   await assertRejects(() => second.finished, NotAMemberError);
   assertEquals(await put(fifth, "meanwhile"), 200);
-  const back = await nodes.start("c", { flags: { listen, join: fifth.url, ...HASTY } });
+  const back = await site.startAt("c", { join: fifth.url, ...HASTY });
   await until("it to have what it missed", () => seen(back, "meanwhile"));
   assertEquals(await put(back, "k"), 200);
 });
 
 heavy.test("a first member that lost its directory ends and does not vote again", async () => {
-  await using nodes = new Nodes();
-  using ports = new Ports();
-  const hosts = ports.numbers.slice(0, 3).map((port) => `127.0.0.1:${port}`);
-  const cluster = hosts.map((host, at) => `n${at + 1}=http://${host}`).join(",");
-  const flags = hosts.map((listen, at) => ({ id: `n${at + 1}`, listen, cluster, ...HASTY }));
-  const [a, , c] = await Promise.all(
-    flags.map((each) => nodes.start(each.id, { flags: each })),
-  ) as [RunningNode, RunningNode, RunningNode];
-  await inRole(a, c, "voter");
-  await c.close();
-  const wiped = await nodes.start("n3-wiped", { flags: flags[2]! });
+  await using site = new InProcessCluster(JOINING);
+  await site.startMembers(IDS, HASTY);
+  await inRole(site.node("n1"), site.node("n3"), "voter");
+  await site.stop("n3");
+  const wiped = await site.startMember("n3", { ...HASTY, data: site.path("n3-wiped") });
   await assertRejects(() => wiped.finished, NotAMemberError, "by another data directory");
-  const back = await nodes.start("n3", { flags: flags[2]! });
+  const back = await site.startMember("n3", HASTY);
   await until("it to serve", async () => await put(back, "k") === 200);
 });
 
 Deno.test("a node with data stays in its cluster, whatever --join says", async () => {
-  await using nodes = new Nodes();
-  const one = await nodes.start("a");
-  const other = await nodes.start("x", { flags: { id: "x1" } });
-  const second = await nodes.join("b", one);
+  await using site = new InProcessCluster(JOINING);
+  const one = await site.startAt("a");
+  const other = await site.startAt("x", { id: "x1" });
+  const second = await site.startAt("b", { join: one.url });
   await inRole(one, second, "voter");
   await second.close();
-  const astray = await nodes.start("b", {
-    flags: { join: other.url, listen: new URL(second.url).host },
-  });
+  const astray = await site.startAt("b", { join: other.url });
   await until("a write", async () => await put(astray, "k") === 200);
   assertEquals((await members(other)).members.length, 1);
 });
 
 Deno.test("a node with another secret gets no connection until it has the right one", async () => {
-  await using nodes = new Nodes();
-  const first = await nodes.start("a", { secret: SECRET });
-  const flags = { join: first.url };
-  const stranger = await nodes.start("b", { flags, secret: `not ${SECRET}` });
+  await using site = new InProcessCluster(JOINING);
+  const right = { "secret-file": site.files.write("right", SECRET) };
+  const wrong = { "secret-file": site.files.write("wrong", `not ${SECRET}`) };
+  const first = await site.startAt("a", right);
+  const stranger = await site.startAt("b", { join: first.url, ...wrong });
   await until(
     "the refusal",
     () =>
-      nodes.events.some((event) =>
-        event.kind === "peer_down" && event.reason.includes("bad_proof")
-      ),
+      site.events.some((event) => event.kind === "peer_down" && event.reason.includes("bad_proof")),
   );
-  const listen = new URL(stranger.url).host;
   await stranger.close();
-  const friend = await nodes.start("b", { flags: { ...flags, listen }, secret: SECRET });
+  const friend = await site.startAt("b", { join: first.url, ...right });
   assertEquals(friend.nodeId, stranger.nodeId);
   await inRole(first, friend, "voter");
 });
 
 Deno.test("a node retries while no URL leads to a member", async () => {
-  await using nodes = new Nodes();
+  await using site = new InProcessCluster(JOINING);
   const server = Deno.serve(
     { port: 0, hostname: "127.0.0.1", onListen: () => {} },
     () => new Response("<html>"),
   );
   const stop = new AbortController();
-  const flags = { join: `http://127.0.0.1:${server.addr.port},${nodes.deadUrl}` };
-  const starting = nodes.start("b", { flags, signal: stop.signal });
+  const flags = { join: `http://127.0.0.1:${server.addr.port},${site.url("vacant")}` };
+  const starting = site.startAt("b", flags, { signal: stop.signal });
   await until(
     "both to have failed",
-    () => nodes.events.filter(({ kind }) => kind === "joining").length >= 2,
+    () => site.events.filter(({ kind }) => kind === "joining").length >= 2,
   );
   stop.abort(new Error("enough"));
   await assertRejects(() => starting, Error, "enough");
   await server.shutdown();
-  const problems = nodes.events.flatMap((each) => each.kind === "joining" ? each.problem : []);
+  const problems = site.events.flatMap((each) => each.kind === "joining" ? each.problem : []);
   assert(problems.some((problem) => problem.includes("not a RaftKV node")), problems.join());
 });
 
 Deno.test("a learner that never starts does not stop writes and can be removed", async () => {
-  await using nodes = new Nodes();
-  const first = await nodes.start("a");
-  const { members: two } = await change(first, { add: [{ url: nodes.deadUrl }] });
+  await using site = new InProcessCluster(JOINING);
+  const first = await site.startAt("a");
+  const { members: two } = await change(first, { add: [{ url: site.url("vacant") }] });
   const place = two.find(({ role }) => role === "candidate");
   assertEquals(await put(first, "k"), 200);
   const promoted = await change(first, { promote: [place!.id] });
@@ -271,10 +251,10 @@ Deno.test("a learner that never starts does not stop writes and can be removed",
 });
 
 Deno.test("a node that keeps its data in memory refuses other members", async () => {
-  await using nodes = new Nodes();
-  const memory = await nodes.start("a", { flags: { data: ":memory:" } });
+  await using site = new InProcessCluster(JOINING);
+  const memory = await site.startAt("a", { data: ":memory:" });
   await until("it to lead", async () => await put(memory, "k") === 200);
-  const body = JSON.stringify({ add: [{ url: nodes.deadUrl }] });
+  const body = JSON.stringify({ add: [{ url: site.url("vacant") }] });
   const response = await fetch(`${memory.url}/cluster/members`, { method: "POST", body });
   const { error } = await response.json();
   assertEquals([response.status, error.outcome], [409, "not_applied"]);
@@ -283,11 +263,11 @@ Deno.test("a node that keeps its data in memory refuses other members", async ()
 });
 
 Deno.test("a single node that restarts at another address updates its URL", async () => {
-  await using nodes = new Nodes();
-  const first = await nodes.start("a");
+  await using site = new InProcessCluster(JOINING);
+  const first = await site.startAt("a");
   await until("it to lead", async () => await put(first, "k") === 200);
   await first.close();
-  const moved = await nodes.start("a");
+  const moved = await site.startAt("a", { listen: site.address("elsewhere") });
   assert(moved.url !== first.url);
   await until("its members to show it", async () => {
     return (await members(moved)).members[0]?.url === moved.url;
@@ -295,9 +275,9 @@ Deno.test("a single node that restarts at another address updates its URL", asyn
 });
 
 Deno.test("the leadership moves to a member and back, through whichever node is asked", async () => {
-  await using nodes = new Nodes();
-  const first = await nodes.start("a");
-  const second = await nodes.join("b", first);
+  await using site = new InProcessCluster(JOINING);
+  const first = await site.startAt("a");
+  const second = await site.startAt("b", { join: first.url });
   await inRole(first, second, "voter");
   const move = async ({ url }: RunningNode, body: unknown) => {
     const init = { method: "POST", body: JSON.stringify(body) };
@@ -312,14 +292,16 @@ Deno.test("the leadership moves to a member and back, through whichever node is 
 
 Deno.test("the successor of a learner is a learner, and that of a candidate votes", async () => {
   for (const role of ["learner", "voter"] as const) {
-    await using nodes = new Nodes();
-    const first = await nodes.start("a");
-    const added = await change(first, { add: [{ url: nodes.deadUrl, voter: role === "voter" }] });
-    const former = added.members.find(({ url }) => url === nodes.deadUrl)!.id;
-    const replace = [{ id: former, url: nodes.deadUrl }];
+    await using site = new InProcessCluster(JOINING);
+    const first = await site.startAt("a");
+    const added = await change(first, {
+      add: [{ url: site.url("vacant"), voter: role === "voter" }],
+    });
+    const former = added.members.find(({ url }) => url === site.url("vacant"))!.id;
+    const replace = [{ id: former, url: site.url("vacant") }];
     const outdated = await change(first, { replace, expectedIndex: added.index - 1 });
     assertEquals(outdated.error?.code, "configuration_changed");
-    const second = await nodes.join("b", first, { replaces: former });
+    const second = await site.startAt("b", { join: first.url, replaces: former });
     await inRole(first, second, role);
     const ids = (await members(first)).members.map(({ id }) => id);
     assertEquals(ids.toSorted(), [first.nodeId, second.nodeId].sort());
@@ -327,12 +309,10 @@ Deno.test("the successor of a learner is a learner, and that of a candidate vote
 });
 
 Deno.test("a joining node warns of a member whose advertised URL it cannot reach", async () => {
-  using ports = new Ports();
-  await using nodes = new Nodes();
-  const listen = `127.0.0.1:${ports.numbers[0]}`;
-  const first = await nodes.start("a", { flags: { listen, advertise: nodes.deadUrl } });
-  await nodes.start("b", { flags: { join: `http://${listen}` } });
-  const warning = nodes.events.find(({ kind }) => kind === "peer_down");
+  await using site = new InProcessCluster(JOINING);
+  const first = await site.startAt("a", { advertise: site.url("vacant") });
+  await site.startAt("b", { join: site.url("a") });
+  const warning = site.events.find(({ kind }) => kind === "peer_down");
   assert(warning?.kind === "peer_down" && warning.peer === first.nodeId);
-  assert(warning.reason.startsWith(`Its advertised URL ${nodes.deadUrl} does not lead to it`));
+  assert(warning.reason.startsWith(`Its advertised URL ${site.url("vacant")} does not lead to it`));
 });

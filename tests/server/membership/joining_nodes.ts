@@ -1,65 +1,20 @@
-// Real nodes that join each other, over real files and sockets in one process, and requests to them.
+// The settings of nodes that join each other, and requests to them.
 
 import type { FailureBody, MemberJson, MembersAnswer, MembersBody } from "@raftkv/core/api";
-import { loadNodeConfig, type NodeEvent, type RunningNode, startNode } from "@raftkv/server";
-import { Ports } from "../../support/harness/ports.ts";
+import type { RunningNode } from "@raftkv/server";
+import {
+  electionTimeout,
+  type InProcessOptions,
+} from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 
-/** Settings of a node beside those that all nodes here share. */
-interface Given {
-  readonly flags?: Readonly<Record<string, string>>;
-  readonly secret?: string;
-  readonly signal?: AbortSignal;
-}
-
 /** Keeps the leader on a busy machine. A single node leads at once, without a timeout. */
-const STEADY = { "election-timeout-ms-min": "15000", "election-timeout-ms-max": "20000" };
+export const JOINING: InProcessOptions = {
+  security: "none",
+  flags: { "heartbeat-ms": "20", ...electionTimeout(15_000, 20_000) },
+};
 /** Lets a node without a leader campaign soon, or ask whether it was removed. */
-export const HASTY = { "election-timeout-ms-min": "500", "election-timeout-ms-max": "1000" };
-
-/** Nodes of a test, and their directories: gone when it is over. */
-export class Nodes implements AsyncDisposable {
-  readonly events: NodeEvent[] = [];
-  readonly #root = Deno.makeTempDirSync({ prefix: "raftkv_" });
-  readonly #running = new Set<RunningNode>();
-  readonly #ports = new Ports();
-  #starts = 0;
-  /** The URL of a port that the test reserves and nothing listens on. */
-  readonly deadUrl = `http://127.0.0.1:${this.#ports.numbers[0]}`;
-
-  directory(name: string): string {
-    return `${this.#root}/${name}`;
-  }
-
-  async start(name: string, { flags = {}, secret, signal }: Given = {}): Promise<RunningNode> {
-    const config = loadNodeConfig({
-      flags: {
-        // No port 0: another process could take it while the node restarts.
-        listen: `127.0.0.1:${this.#ports.numbers[++this.#starts]}`,
-        data: this.directory(name),
-        "heartbeat-ms": "20",
-        ...STEADY,
-        ...flags,
-      },
-      env: secret === undefined ? {} : { RAFTKV_SECRET: secret },
-      file: null,
-    });
-    const onEvent = (event: NodeEvent) => void this.events.push(event);
-    const node = await startNode(config, { onEvent, ...signal === undefined ? {} : { signal } });
-    this.#running.add(node);
-    return node;
-  }
-
-  async join(name: string, to: RunningNode, flags: Given["flags"] = {}): Promise<RunningNode> {
-    return await this.start(name, { flags: { join: to.url, ...flags } });
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([...this.#running].map((node) => node.close()));
-    this.#ports[Symbol.dispose]();
-    await Deno.remove(this.#root, { recursive: true });
-  }
-}
+export const HASTY = electionTimeout(500, 1_000);
 
 export async function members({ url }: RunningNode): Promise<MembersAnswer> {
   const response = await fetch(`${url}/cluster/members`);

@@ -3,189 +3,155 @@
 
 import { assertEquals } from "@std/assert";
 import type { MembersAnswer } from "@raftkv/core/api";
-import { loadNodeConfig, type RunningNode, startNode } from "@raftkv/server";
-import { Ports } from "../../support/harness/ports.ts";
-import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import {
+  electionTimeout,
+  type Flags,
+  IDS,
+  InProcessCluster,
+} from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { heavy } from "../../support/heavy.ts";
 
-type Flags = Readonly<Record<string, string>>;
+const OPTIONS = { flags: { "heartbeat-ms": "50", ...electionTimeout(300, 600) } };
+const FIVE = [...IDS, "n4", "n5"];
 
-/** Numbered hosts. Each keeps its directory and its settings, and has a port for each address. */
-class Cluster implements AsyncDisposable {
-  readonly #files = new TemporaryDirectory();
-  readonly #ports = new Ports();
-  readonly #flags = new Map<number, Flags>();
-  readonly #running = new Map<number, RunningNode>();
+/** Starts a node with its former settings and these. */
+async function start(site: InProcessCluster, name: string, added: Flags = {}): Promise<void> {
+  const flags = { ...site.lastFlags(name), ...added };
+  await site.startAt(name, flags, { signal: AbortSignal.timeout(60_000) });
+}
 
-  url(address: number): string {
-    return `http://127.0.0.1:${this.#ports.numbers[address]}`;
-  }
+/** Starts a node at another address. */
+async function move(site: InProcessCluster, name: string, added: Flags = {}): Promise<void> {
+  const moved = `${name} moved`;
+  await start(site, name, { listen: site.address(moved), advertise: site.url(moved), ...added });
+}
 
-  /** Founds a cluster. Its ids begin with `prefix`, which orders them against those of new members. */
-  async found(hosts: readonly number[], prefix = "n"): Promise<void> {
-    const cluster = hosts.map((host) => `${prefix}${host}=${this.url(host)}`).join();
-    await Promise.all(hosts.map((host) => this.start(host, { id: prefix + host, cluster })));
-    for (const host of hosts) await this.untilVoters(host, hosts);
-  }
+/** Founds a cluster. Its ids begin with `prefix`, which orders them against those of new members. */
+async function found(site: InProcessCluster, names: readonly string[], prefix = "n") {
+  const idOf = (name: string) => name.replace("n", prefix);
+  const cluster = names.map((name) => `${idOf(name)}=${site.url(name)}`).join();
+  await Promise.all(names.map((name) => start(site, name, { id: idOf(name), cluster })));
+  for (const name of names) await untilVoters(site, name, names);
+}
 
-  /** Starts a node with its former settings and these. */
-  async start(
-    host: number,
-    added: Flags = {},
-    secret = "the secret of the cluster",
-  ): Promise<void> {
-    const flags = { listen: new URL(this.url(host)).host, ...this.#flags.get(host), ...added };
-    this.#flags.set(host, flags);
-    const config = loadNodeConfig({
-      flags: {
-        data: `${this.#files.path}/${host}`,
-        "heartbeat-ms": "50",
-        "election-timeout-ms-min": "300",
-        "election-timeout-ms-max": "600",
-        ...flags,
-      },
-      env: { RAFTKV_SECRET: secret },
-      file: null,
-    });
-    this.#running.set(host, await startNode(config, { signal: AbortSignal.timeout(60_000) }));
-  }
+/** Waits until a node knows these as the only members, each as a voter at its present URL. */
+async function untilVoters(site: InProcessCluster, asked: string, names: readonly string[]) {
+  const nodes = names.map((name) => site.node(name));
+  const expected = nodes.map(({ nodeId, url }) => `voter ${nodeId} ${url}`).sort().join();
+  await until(`${asked} to know ${expected}`, async () => {
+    const answer: MembersAnswer = await bodyOf(site.fetch(asked, "/cluster/members?timeout=1s"));
+    const met = answer.members.every(({ incarnation }) => incarnation !== undefined);
+    const known = answer.members.map(({ role, id, url }) => `${role} ${id} ${url}`).sort().join();
+    return answer.committed && met && known === expected;
+  });
+}
 
-  /** Starts a node at another address. */
-  async move(host: number, address: number, added: Flags = {}): Promise<void> {
-    const advertise = this.url(address);
-    await this.start(host, { listen: new URL(advertise).host, advertise, ...added });
-  }
-
-  async stop(...hosts: readonly number[]): Promise<void> {
-    await Promise.all(hosts.map((host) => this.#running.get(host)?.close()));
-  }
-
-  async wipe(host: number): Promise<void> {
-    await this.stop(host);
-    await Deno.remove(`${this.#files.path}/${host}`, { recursive: true });
-  }
-
-  /** Waits until a node knows these as the only members, each as a voter at its present URL. */
-  async untilVoters(asked: number, hosts: readonly number[]): Promise<void> {
-    const nodes = hosts.map((host) => this.#running.get(host)!);
-    const expected = nodes.map(({ nodeId, url }) => `voter ${nodeId} ${url}`).sort().join();
-    await until(`host ${asked} to know ${expected}`, async () => {
-      const answer: MembersAnswer = await this.call(asked, "/cluster/members?timeout=1s");
-      const met = answer.members.every(({ incarnation }) => incarnation !== undefined);
-      const found = answer.members.map(({ role, id, url }) => `${role} ${id} ${url}`).sort().join();
-      return answer.committed && met && found === expected;
-    });
-  }
-
-  /** Waits until each node has taken a write. */
-  async untilServing(...hosts: readonly number[]): Promise<void> {
-    const init = { method: "PUT", body: '{"value":1}' };
-    for (const host of hosts) {
-      await until("a write", () => this.call(host, "/v1/kv/k?timeout=1s", init));
-    }
-  }
-
-  async call<T>(host: number, path: string, init: RequestInit = {}): Promise<T> {
-    const node = this.#running.get(host)!;
-    const response = await node.fetch(new Request(node.url + path, init));
-    const body = await response.json();
-    if (!response.ok) throw new Error(body.error.code);
-    return body;
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.stop(...this.#running.keys());
-    this.#ports[Symbol.dispose]();
-    this.#files[Symbol.dispose]();
+/** Waits until each node has taken a write. */
+async function untilServing(site: InProcessCluster, ...names: readonly string[]): Promise<void> {
+  const init = { method: "PUT", body: '{"value":1}' };
+  for (const name of names) {
+    await until("a write", () => bodyOf(site.fetch(name, "/v1/kv/k?timeout=1s", init)));
   }
 }
 
-/** Replaces host 2 by host 4 while host 3 is away, and then stops all but host 4. */
-async function replaceUnseen(cluster: Cluster, prefix: string): Promise<void> {
-  await cluster.found([1, 2, 3], prefix);
-  await cluster.stop(3);
-  await cluster.start(4, { join: cluster.url(1), replaces: `${prefix}2` });
-  await cluster.untilVoters(4, [1, 3, 4]);
-  await cluster.stop(1, 2);
+async function bodyOf<T>(request: Promise<Response>): Promise<T> {
+  const response = await request;
+  const body = await response.json();
+  if (!response.ok) throw new Error(body.error.code);
+  return body;
+}
+
+/** Replaces n2 by n4 while n3 is away, and then stops all but n4. */
+async function replaceUnseen(site: InProcessCluster, prefix: string): Promise<void> {
+  await found(site, IDS, prefix);
+  await site.stop("n3");
+  await start(site, "n4", { join: site.url("n1"), replaces: `${prefix}2` });
+  await untilVoters(site, "n4", ["n1", "n3", "n4"]);
+  await site.stop("n1", "n2");
 }
 
 // [L-1] [L-2]
 heavy.test("a member serves with a new one that it has never heard of, whichever id is smaller", async () => {
   await Promise.all(["a", "z"].map(async (prefix) => {
-    await using cluster = new Cluster();
-    await replaceUnseen(cluster, prefix);
-    await cluster.start(3);
-    await cluster.untilServing(4, 3);
-    await cluster.untilVoters(3, [1, 3, 4]);
+    await using site = new InProcessCluster(OPTIONS);
+    await replaceUnseen(site, prefix);
+    await start(site, "n3");
+    await untilServing(site, "n4", "n3");
+    await untilVoters(site, "n3", ["n1", "n3", "n4"]);
   }));
 });
 
 // [L-1] [L-2]
 heavy.test("a member serves with the successor at an old member's URL, after a snapshot and restarts", async () => {
-  await using cluster = new Cluster();
-  await cluster.found([1, 2, 3]);
-  await cluster.stop(1);
-  await cluster.start(4, { join: cluster.url(2) });
-  await cluster.untilVoters(4, [1, 2, 3, 4]);
-  await cluster.start(5, { join: cluster.url(2) });
-  await cluster.untilVoters(5, [1, 2, 3, 4, 5]);
-  await cluster.wipe(2);
-  await cluster.start(2, { heal: "on", id: "n2" });
-  await cluster.untilVoters(2, [1, 2, 3, 4, 5]);
-  for (const host of [2, 4]) await cluster.call(host, "/v1/snapshot", { method: "POST" });
-  await cluster.stop(2, 3, 4, 5);
-  for (const host of [1, 2, 4]) await cluster.start(host);
-  await cluster.untilServing(1, 2, 4);
+  await using site = new InProcessCluster(OPTIONS);
+  await found(site, IDS);
+  await site.stop("n1");
+  await start(site, "n4", { join: site.url("n2") });
+  await untilVoters(site, "n4", ["n1", "n2", "n3", "n4"]);
+  await start(site, "n5", { join: site.url("n2") });
+  await untilVoters(site, "n5", FIVE);
+  await site.wipe("n2");
+  await start(site, "n2", { heal: "on", id: "n2" });
+  await untilVoters(site, "n2", FIVE);
+  for (const name of ["n2", "n4"]) {
+    await bodyOf(site.fetch(name, "/v1/snapshot", { method: "POST" }));
+  }
+  await site.stop("n2", "n3", "n4", "n5");
+  for (const name of ["n1", "n2", "n4"]) await start(site, name);
+  await untilServing(site, "n1", "n2", "n4");
 });
 
 // [L-1] [L-2]
 heavy.test("a member that has moved, and knows no running one, needs only the URL of a new one", async () => {
-  await using cluster = new Cluster();
-  await cluster.found([1, 2, 3]);
-  await cluster.stop(3);
-  await cluster.start(5, { join: cluster.url(1), replaces: "n3" });
-  await cluster.untilVoters(5, [1, 2, 5]);
-  await cluster.stop(5);
-  await cluster.start(4, { join: cluster.url(1), replaces: "n2" });
-  await cluster.untilVoters(4, [1, 4, 5]);
-  await cluster.stop(1, 2);
-  await cluster.move(5, 6, { join: cluster.url(4) });
-  await cluster.untilVoters(4, [1, 4, 5]);
+  await using site = new InProcessCluster(OPTIONS);
+  await found(site, IDS);
+  await site.stop("n3");
+  await start(site, "n5", { join: site.url("n1"), replaces: "n3" });
+  await untilVoters(site, "n5", ["n1", "n2", "n5"]);
+  await site.stop("n5");
+  await start(site, "n4", { join: site.url("n1"), replaces: "n2" });
+  await untilVoters(site, "n4", ["n1", "n4", "n5"]);
+  await site.stop("n1", "n2");
+  await move(site, "n5", { join: site.url("n4") });
+  await untilVoters(site, "n4", ["n1", "n4", "n5"]);
 });
 
 // [L-1]
 heavy.test("a member serves with one that has moved while it was away", async () => {
-  await using cluster = new Cluster();
-  await cluster.found([1, 2, 3]);
-  await cluster.stop(1, 3);
-  await cluster.move(3, 6);
-  await cluster.untilVoters(3, [1, 2, 3]);
-  await cluster.stop(2);
-  await cluster.start(1);
-  await cluster.untilServing(1, 3);
+  await using site = new InProcessCluster(OPTIONS);
+  await found(site, IDS);
+  await site.stop("n1", "n3");
+  await move(site, "n3");
+  await untilVoters(site, "n3", IDS);
+  await site.stop("n2");
+  await start(site, "n1");
+  await untilServing(site, "n1", "n3");
 });
 
 // [L-1]
 heavy.test("two members that have moved find each other through a third that cannot lead", async () => {
-  await using cluster = new Cluster();
-  await cluster.found([1, 2, 3, 4, 5]);
-  await cluster.stop(1);
-  await cluster.untilServing(4, 5);
-  await cluster.stop(2, 3, 4, 5);
-  await Promise.all([cluster.start(1), cluster.move(4, 6), cluster.move(5, 7)]);
-  await cluster.untilVoters(1, [1, 2, 3, 4, 5]);
+  await using site = new InProcessCluster(OPTIONS);
+  await found(site, FIVE);
+  await site.stop("n1");
+  await untilServing(site, "n4", "n5");
+  await site.stop("n2", "n3", "n4", "n5");
+  await Promise.all([start(site, "n1"), move(site, "n4"), move(site, "n5")]);
+  await untilVoters(site, "n1", FIVE);
 });
 
 heavy.test("a new member without a log starts while the cluster has no leader", async () => {
-  await using cluster = new Cluster();
-  await cluster.found([1, 2]);
+  await using site = new InProcessCluster(OPTIONS);
+  await found(site, ["n1", "n2"]);
   // It is added, and gets no link.
-  await cluster.start(3, { join: cluster.url(1) }, "another secret than theirs");
-  await cluster.stop(2, 3);
-  await cluster.start(3);
-  const { members }: MembersAnswer = await cluster.call(3, "/cluster/members?consistency=stale");
+  const other = site.files.write("other", "another secret than theirs");
+  await start(site, "n3", { join: site.url("n1"), "secret-file": other });
+  await site.stop("n2", "n3");
+  await start(site, "n3", { "secret-file": site.path("secret") });
+  const { members }: MembersAnswer = await bodyOf(
+    site.fetch("n3", "/cluster/members?consistency=stale"),
+  );
   assertEquals(members, []);
-  await cluster.start(2);
-  await cluster.untilVoters(3, [1, 2, 3]);
+  await start(site, "n2");
+  await untilVoters(site, "n3", IDS);
 });

@@ -9,10 +9,11 @@ import { startMachineOn, startNodeOn, systemHost } from "@raftkv/server/internal
 import { describeReport, reportOf } from "../../../cli/commands/cluster/node_report.ts";
 import { joinCluster } from "../../../server/membership/join.ts";
 import { AuthTasks } from "../../../server/node/auth_tasks.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { hostWithClock } from "../../support/host.ts";
-import { Hosts } from "../membership/hosts.ts";
+import { clientOf, foundStore, withTls } from "../membership/volumes.ts";
 import { heavy } from "../../support/heavy.ts";
 
 const [HOUR_MS, MIB] = [3_600_000, 2 ** 20];
@@ -68,20 +69,20 @@ Deno.test("the memory of a program does not count against the share of its node"
 });
 
 heavy.test("a node tells of the snapshot by which it catches up", async () => {
-  await using hosts = new Hosts({ "snapshot-log-bytes-min": "1" });
-  await hosts.found("a", ["n1", "n2", "n3"]);
-  await hosts.stop("n3");
-  const clients = ["n1", "n2"].map((id) => hosts.client(id) as Client);
+  await using site = new InProcessCluster(withTls({ "snapshot-log-bytes-min": "1" }));
+  await foundStore(site, "a", ["n1", "n2", "n3"]);
+  await site.stop("n3");
+  const clients = ["n1", "n2"].map((id) => clientOf(site, id) as Client);
   for (let round = 0; round < 4; round++) {
     await clients[0]!.put("a", new Uint8Array(500_000));
     for (const client of clients) {
       await client.takeSnapshot();
     }
   }
-  await hosts.start("n3");
+  await site.startMember("n3");
   const event = await until(
     "an installed snapshot",
-    () => hosts.site.events.find(({ kind }) => kind === "snapshot_installed"),
+    () => site.events.find(({ kind }) => kind === "snapshot_installed"),
   );
   assertMatch(describeReport(reportOf(event), "n3"), /^installed a snapshot .* up to entry \d+$/);
 });

@@ -6,22 +6,19 @@ import { keyFromText, type KvStateMachine } from "@raftkv/core/kv";
 import { NotAMemberError, type RunningNode, StateDivergedError } from "@raftkv/server";
 import type { StoreNode } from "@raftkv/server/internal";
 import { HISTORY } from "../../../core/kv/mvcc/event_history.ts";
-import { Ports } from "../../support/harness/ports.ts";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { heavy } from "../../support/heavy.ts";
 
 /** Starts three members with one key, and waits until they agree. */
-async function startCluster(site: InProcessCluster, ports: Ports) {
-  const addressOf = (at: number) => `127.0.0.1:${ports.numbers[at]}`;
-  const cluster = [0, 1, 2].map((at) => `n${at + 1}=http://${addressOf(at)}`).join();
-  const start = (at: number) => site.start({ id: `n${at + 1}`, cluster, listen: addressOf(at) });
-  const [n1, n2, n3] = await Promise.all([start(0), start(1), start(2)]);
+async function startCluster(site: InProcessCluster) {
+  await site.startMembers();
+  const [n1, n2, n3] = [site.node("n1"), site.node("n2"), site.node("n3")];
   await site.connect(n1).put("balance", 100);
   const equal = /^contents equal at log index \d+: n1, n2, n3$/m;
   await until("an agreement", async () => equal.test((await health(n1, "--compare")).stdout));
-  return { n1, n2, n3, startThird: () => start(2) };
+  return { n1, n2, n3, startThird: () => site.startMember("n3") };
 }
 
 function health({ url }: RunningNode, ...flags: string[]) {
@@ -37,9 +34,8 @@ async function flipBit(node: RunningNode): Promise<void> {
 }
 
 heavy.test("an outvoted node is fenced, and recover still finds its data", async () => {
-  using ports = new Ports();
   await using site = new InProcessCluster();
-  const { n1, n3, startThird } = await startCluster(site, ports);
+  const { n1, n3, startThird } = await startCluster(site);
   assertEquals((await health(n1, "--compare")).code, 0);
   await flipBit(n3);
   await health(n1, "--compare");
@@ -66,9 +62,8 @@ heavy.test("an outvoted node is fenced, and recover still finds its data", async
 });
 
 heavy.test("two members that differ both serve, until the third decides", async () => {
-  using ports = new Ports();
   await using site = new InProcessCluster();
-  const { n1, n2, n3, startThird } = await startCluster(site, ports);
+  const { n1, n2, n3, startThird } = await startCluster(site);
   await n3.close();
   await flipBit(n2);
   const isReported = async () =>
@@ -82,9 +77,8 @@ heavy.test("two members that differ both serve, until the third decides", async 
 });
 
 heavy.test("the advice in a dispute keeps the sound side, although the leader is wrong", async () => {
-  using ports = new Ports();
   await using site = new InProcessCluster();
-  const { n1, n2, n3, startThird } = await startCluster(site, ports);
+  const { n1, n2, n3, startThird } = await startCluster(site);
   await until("n1 to lead", () => site.connect(n1).moveLeader("n1"));
   await n3.close();
   await flipBit(n1);

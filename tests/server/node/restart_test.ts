@@ -5,62 +5,72 @@ import { ApiError } from "@raftkv/core/api";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { loadNodeConfig, startMachine } from "@raftkv/server";
 import { APPLIED_RECORD_NAME } from "../../../storage/directory/applied_record.ts";
+import {
+  electionTimeout,
+  IDS,
+  InProcessCluster,
+} from "../../support/harness/in_process_cluster.ts";
+import { startSteady, STEADY, untilReady } from "../steady_cluster.ts";
 import { GrpcClient } from "../../support/harness/protocols/grpc_client.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { JournalMachine } from "../../support/core/journal_machine.ts";
-import { LinkedNodes } from "../../support/linked_nodes.ts";
 import { heavy } from "../../support/heavy.ts";
 
 /** Writes keys through n1, some before a snapshot and some after it, and stops all nodes. */
-async function writeAndStop(nodes: LinkedNodes): Promise<number> {
+async function writeAndStop(site: InProcessCluster): Promise<number> {
   const put = (key: string) =>
-    nodes.fetch("n1", `/v1/kv/${key}`, { method: "PUT", body: '{"value":1}' });
+    site.fetch("n1", `/v1/kv/${key}`, { method: "PUT", body: '{"value":1}' });
   await put("a");
-  assert((await nodes.fetch("n1", "/v1/snapshot", { method: "POST" })).ok);
+  assert((await site.fetch("n1", "/v1/snapshot", { method: "POST" })).ok);
   await put("b");
   const { revision } = await (await put("c")).json();
-  await nodes.ready("n1");
-  await nodes.stop("n1", "n2", "n3");
+  await untilReady(site, ["n1"]);
+  // The leader stops last, so that it hands over to nobody.
+  const { leaderId } = await (await site.fetch("n1", "/health")).json();
+  await site.stop(...IDS.filter((id) => id !== leaderId));
+  await site.stop(leaderId);
   return revision;
 }
 
 // [Q-13]
 heavy.test("after a clean stop a node serves all that it had, alone", async () => {
-  await using nodes = await LinkedNodes.start();
-  const revision = await writeAndStop(nodes);
+  await using site = new InProcessCluster(STEADY);
+  await startSteady(site);
+  const revision = await writeAndStop(site);
   for (let starts = 0; starts < 2; starts++) {
-    await nodes.start("n1");
-    const counted = await nodes.fetch("n1", "/v1/kv?countOnly=true&consistency=stale");
+    await site.startMember("n1");
+    const counted = await site.fetch("n1", "/v1/kv?countOnly=true&consistency=stale");
     assertEquals(await counted.json(), { count: 3, revision });
-    await using grpc = new GrpcClient(nodes.urlOf("n1"));
+    await using grpc = new GrpcClient(site.url("n1"));
     const watch = grpc.open("watch").send({ createRequest: { key: "c" } });
     assertEquals((await watch.next())!.header!.revision, revision);
     watch.stream.close(8);
-    await nodes.stop("n1");
+    await site.stop("n1");
   }
 });
 
 // [Q-13]
 heavy.test("a node without a record refuses until it has caught up, but names its members", async () => {
-  await using nodes = await LinkedNodes.start();
-  await writeAndStop(nodes);
-  await Deno.remove(`${nodes.directoryOf("n1")}/${APPLIED_RECORD_NAME}`);
-  await nodes.start("n1");
+  await using site = new InProcessCluster(STEADY);
+  await startSteady(site);
+  await writeAndStop(site);
+  await Deno.remove(`${site.path("n1")}/${APPLIED_RECORD_NAME}`);
+  await site.startMember("n1");
   const stale = "consistency=stale";
   for (const path of [`/v1/kv/a?${stale}`, `/v1/leases?${stale}`, "/v1/watch?key=a&revision=1"]) {
-    const { error } = await (await nodes.fetch("n1", `${path}&timeout=20ms`)).json();
+    const { error } = await (await site.fetch("n1", `${path}&timeout=20ms`)).json();
     assertEquals([error.code, error.retryable], ["no_leader", true], path);
     assert(error.message.includes("has not caught up"), error.message);
   }
   for (const path of [`/cluster/members?${stale}`, "/cluster/status?timeout=1ms", "/metrics"]) {
-    assert((await nodes.fetch("n1", path)).ok, path);
+    assert((await site.fetch("n1", path)).ok, path);
   }
-  await nodes.stop("n1");
-  await nodes.start("n1");
-  const waiting = nodes.fetch("n1", `/v1/kv/c?${stale}&timeout=60s`);
-  await nodes.start("n2", 300);
-  await nodes.start("n3", 300);
+  await site.stop("n1");
+  await site.startMember("n1");
+  const waiting = site.fetch("n1", `/v1/kv/c?${stale}&timeout=60s`);
+  await site.startMember("n2", electionTimeout(300, 600));
+  await site.startMember("n3", electionTimeout(300, 600));
   assertEquals((await waiting).status, 200);
 });
 

@@ -15,7 +15,6 @@ import { startReplicated } from "../../../server/node/start_node.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { joined } from "../../core/kv/apply.ts";
-import { Ports } from "../../support/harness/ports.ts";
 import { until } from "../../support/harness/until.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
@@ -76,21 +75,16 @@ Deno.test("a node keeps no snapshot that would not load, and serves on", async (
 });
 
 Deno.test("a node without a snapshot that loads gets one from its leader", async () => {
-  using ports = new Ports();
   await using site = new InProcessCluster();
   const leader = await site.start();
   await putAndSave(site, leader);
-  const flags = {
-    data: site.path("n2"),
-    listen: `127.0.0.1:${ports.numbers[0]}`,
-    join: leader.url,
-  };
-  const follower = await site.start(flags);
+  const flags = { join: leader.url };
+  const follower = await site.startAt("n2", flags);
   await until("a second voter", () => site.events.some(({ kind }) => kind === "votes"));
   await follower.close();
 
-  await rewriteNewest(flags.data, withoutEnd);
-  const again = site.connect(await site.start(flags));
+  await rewriteNewest(site.path("n2"), withoutEnd);
+  const again = site.connect(await site.startAt("n2", flags));
   for (const key of ["a", "b"]) assertEquals((await again.get(key))?.value, key);
   assert(site.events.some((event) => event.kind === "damaged" && event.isStateLost));
 });

@@ -2,7 +2,7 @@
 // lease always holds one.
 
 import { assertEquals } from "@std/assert";
-import { loadNodeConfig, startNode } from "@raftkv/server";
+import { IN_MEMORY, InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 
 /** The `consistency` of the answer to a message over a WebSocket. */
 async function overSocket(url: string, consistency: string): Promise<string> {
@@ -35,8 +35,8 @@ for (
   ] as const
 ) {
   Deno.test(`with ${what}, each answer says what it rests on over HTTP and WebSocket`, async () => {
-    const given = { data: ":memory:", listen: "127.0.0.1:0", ...flags };
-    const node = await startNode(loadNodeConfig({ flags: given, env: {}, file: null }));
+    await using site = new InProcessCluster(IN_MEMORY);
+    const node = await site.start(flags);
     const put = await fetch(`${node.url}/v1/kv/a`, { method: "PUT", body: '{"value":1}' });
     assertEquals(put.status, 200, await put.text());
     for (
@@ -51,6 +51,5 @@ for (
       }
       assertEquals(await overSocket(node.url, asked), told);
     }
-    await node.close();
   });
 }

@@ -1,8 +1,7 @@
 // How sockets are opened and closed, as docs/websocket.md describes it.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { loadNodeConfig, startNode } from "@raftkv/server";
-import { Ports } from "../../support/harness/ports.ts";
+import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
 import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
 import { rawConnect, rawExchange } from "../../support/harness/protocols/raw_http.ts";
@@ -113,20 +112,14 @@ for (const [code, cause] of Object.entries(CAUSES)) {
 }
 
 Deno.test("a node that has not joined its cluster yet closes sockets with 1013", async () => {
-  using ports = new Ports();
-  const [port = 0, absent = 0] = ports.numbers;
-  const data = await Deno.makeTempDir({ prefix: "raftkv_" });
+  await using site = new InProcessCluster({ security: "none" });
   const stop = new AbortController();
-  const flags = { listen: `127.0.0.1:${port}`, data, join: `http://127.0.0.1:${absent}` };
-  const started = startNode(loadNodeConfig({ flags, env: {}, file: null }), {
-    signal: stop.signal,
-  });
+  const started = site.startAt("n1", { join: site.url("vacant") }, { signal: stop.signal });
   const failed = started.then(() => "started", () => "stopped");
-  using socket = await until("the port", () => RawSocket.open(`http://127.0.0.1:${port}`));
+  using socket = await until("the port", () => RawSocket.open(site.url("n1")));
   assertEquals(await socket.closeCode(), 1013);
   stop.abort();
   assertEquals(await failed, "stopped");
-  await Deno.remove(data, { recursive: true });
 });
 
 Deno.test("the document names each code with which a node closes", () => {

@@ -1,18 +1,57 @@
-// Nodes in this process with the files of `raftkv certs`, and their clients.
+// Starts real nodes in this process, with their files, ports and clients.
 
-import { connect, type ConnectOptions, type Kv } from "@raftkv/client";
-import { loadNodeConfig, type NodeEvent, type RunningNode } from "@raftkv/server";
-import { type Host, startNodeOn, systemHost } from "@raftkv/server/internal";
+import { connect, type ConnectedClient, type ConnectOptions, type Kv } from "@raftkv/client";
+import {
+  loadNodeConfig,
+  type NodeEvent,
+  type RunningNode,
+  type StartOptions,
+} from "@raftkv/server";
+import { startNodeOn, type StoreNode, systemHost } from "@raftkv/server/internal";
 import { parseSubjects, writeCredentials } from "../../../cli/commands/certs/directory.ts";
+import { HeldLinks } from "./held_links.ts";
+import { Ports } from "./ports.ts";
 import { TemporaryDirectory } from "./temporary_directory.ts";
 
-type Flags = Readonly<Record<string, string>>;
+/** Settings of a node, by the names of their flags. */
+export type Flags = Readonly<Record<string, string>>;
 
-/** Owns files, nodes and clients until the end of a test. */
+/** The settings that all nodes of a test share. */
+export interface InProcessOptions {
+  /** The flags of a start override these. */
+  readonly flags?: Flags;
+  /**
+   * With `secret`, the default, the test gets the files of `raftkv certs`, and nodes use the secret.
+   * With `tls` they also use the certificate and the root token. `none` writes no files.
+   */
+  readonly security?: "none" | "secret" | "tls";
+}
+
+/** The founding members of a cluster. */
+export const IDS: readonly string[] = ["n1", "n2", "n3"];
+
+/** For a single node that needs no files. */
+export const IN_MEMORY: InProcessOptions = { security: "none", flags: { data: ":memory:" } };
+
+/** Returns the flags for a range of election timeouts. */
+export function electionTimeout(msMin: number, msMax: number): Flags {
+  return { "election-timeout-ms-min": `${msMin}`, "election-timeout-ms-max": `${msMax}` };
+}
+
+/**
+ * Owns files, ports, nodes and clients until the end of a test. A name stands for a machine, with one
+ * data directory and one port. It need not be the id of the node that runs there.
+ */
 export class InProcessCluster implements AsyncDisposable {
   readonly #owned = new AsyncDisposableStack();
+  readonly #leaders = new AsyncDisposableStack();
   /** Ends the starts that wait for a cluster. */
   readonly #ended = new AbortController();
+  readonly #options: Required<InProcessOptions>;
+  readonly #lastStarts = new Map<string, { node: RunningNode; flags: Flags }>();
+  readonly #ports = new Map<string, number>();
+  #reserved: Ports | undefined;
+  #links: HeldLinks | undefined;
   readonly files = this.#owned.use(new TemporaryDirectory());
   readonly events: NodeEvent[] = [];
   readonly closed: Flags = { "root-token-file": this.path("root.token") };
@@ -22,7 +61,13 @@ export class InProcessCluster implements AsyncDisposable {
     "tls-ca": this.path("ca.crt"),
   };
 
-  constructor() {
+  constructor({ flags = {}, security = "secret" }: InProcessOptions = {}) {
+    this.#owned.defer(() => this.#reserved?.[Symbol.dispose]());
+    this.#owned.use(this.#leaders);
+    const secret = { "secret-file": this.path("secret") };
+    const credentials = { none: {}, secret, tls: { ...secret, ...this.tls, ...this.closed } };
+    this.#options = { security, flags: { ...credentials[security], ...flags } };
+    if (security === "none") return;
     const subjects = parseSubjects({ nodes: ["n1=localhost"], clients: ["client"], days: 1 });
     writeCredentials(this.files.path, { subjects, renews: false });
   }
@@ -48,21 +93,100 @@ export class InProcessCluster implements AsyncDisposable {
     };
   }
 
-  async start(given: Flags = {}, host: Host = systemHost): Promise<RunningNode> {
-    const flags = {
-      listen: "127.0.0.1:0",
-      data: this.path(given.id ?? "n1"),
-      "secret-file": this.path("secret"),
-      ...given,
-    };
-    const node = await startNodeOn(host, loadNodeConfig({ flags, env: {}, file: null }), {
-      onEvent: (event) => this.events.push(event),
-      signal: this.#ended.signal,
-    });
-    return this.#owned.adopt(node, () => node.close());
+  /** Returns the port of a name. No other test takes it, even while nothing listens there. */
+  port(name: string): number {
+    this.#reserved ??= new Ports();
+    const port = this.#ports.get(name) ?? this.#reserved.numbers[this.#ports.size];
+    if (port === undefined) throw new RangeError(`Cannot give "${name}" a port: All are taken`);
+    this.#ports.set(name, port);
+    return port;
   }
 
-  connect({ url }: { readonly url: string }, options: Partial<ConnectOptions> = {}): Kv {
+  /** Returns the value of `--listen` for a name. */
+  address(name: string): string {
+    return `127.0.0.1:${this.port(name)}`;
+  }
+
+  url(name: string): string {
+    const origin = this.#options.security === "tls" ? "https://localhost" : "http://127.0.0.1";
+    return `${origin}:${this.port(name)}`;
+  }
+
+  /** Returns the value of `--cluster` for members whose names are their ids. */
+  list(ids: readonly string[] = IDS): string {
+    return ids.map((id) => `${id}=${this.url(id)}`).join();
+  }
+
+  /** Starts a node on any free port. Its name is its id. */
+  start(flags: Flags = {}): Promise<RunningNode> {
+    return this.startAt(flags.id ?? "n1", { listen: "127.0.0.1:0", ...flags });
+  }
+
+  /** Starts a node with the directory and the port of a name. */
+  async startAt(
+    name: string,
+    given: Flags = {},
+    { signal = this.#ended.signal }: Pick<StartOptions, "signal"> = {},
+  ): Promise<RunningNode> {
+    const listen = given.listen ?? this.address(name);
+    const flags = { listen, data: this.path(name), ...this.#options.flags, ...given };
+    const host = this.#links?.hostOf(name) ?? systemHost;
+    const node = await startNodeOn(host, loadNodeConfig({ flags, env: {}, file: null }), {
+      onEvent: (event) => this.events.push(event),
+      signal: AbortSignal.any([signal, this.#ended.signal]),
+    });
+    this.#lastStarts.set(name, { node, flags });
+    return this.#owned.adopt(node, () => this.#closeAtEnd(node));
+  }
+
+  /** Starts one of the founding members. */
+  startMember(id: string, flags: Flags = {}): Promise<RunningNode> {
+    return this.startAt(id, { id, cluster: this.list(), ...flags });
+  }
+
+  /** Starts founding members together. */
+  startMembers(ids: readonly string[] = IDS, flags: Flags = {}): Promise<RunningNode[]> {
+    return Promise.all(ids.map((id) => this.startMember(id, flags)));
+  }
+
+  /** Returns the node that started last under a name. It may have stopped. */
+  node(name: string): RunningNode {
+    const node = this.#lastStarts.get(name)?.node;
+    if (node === undefined) throw new RangeError(`Cannot find node "${name}": It never started`);
+    return node;
+  }
+
+  /** Returns the flags of the last start under a name, if there was one. */
+  lastFlags(name: string): Flags | undefined {
+    return this.#lastStarts.get(name)?.flags;
+  }
+
+  async stop(...names: readonly string[]): Promise<void> {
+    await Promise.all(names.map((name) => this.node(name).close()));
+  }
+
+  /** Stops nodes, and removes their directories. */
+  async wipe(...names: readonly string[]): Promise<void> {
+    await this.stop(...names);
+    for (const name of names) await Deno.remove(this.path(name), { recursive: true });
+  }
+
+  /** Lets the test hold back messages between the nodes that start after this call. */
+  interceptLinks(): HeldLinks {
+    const nameAt = (port: number) => this.#ports.keys().find((name) => this.port(name) === port);
+    return this.#links ??= new HeldLinks(nameAt);
+  }
+
+  /** Sends a node a request, without a connection. */
+  fetch(name: string, path: string, init: RequestInit = {}): Promise<Response> {
+    const node = this.node(name);
+    return node.fetch(new Request(node.url + path, init));
+  }
+
+  connect(
+    { url }: { readonly url: string },
+    options: Partial<ConnectOptions> = {},
+  ): ConnectedClient {
     return this.#owned.use(
       connect({ endpoints: [url], discover: false, timeoutMs: 30_000, ...options }),
     );
@@ -79,7 +203,14 @@ export class InProcessCluster implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     this.#ended.abort();
+    this.#links?.release();
     return this.#owned.disposeAsync();
+  }
+
+  /** A leader closes last. Otherwise it may wait an election timeout for a successor that has gone. */
+  async #closeAtEnd(node: StoreNode): Promise<void> {
+    if (node.service.status().role === "leader") this.#leaders.defer(() => node.close());
+    else await node.close();
   }
 }
 

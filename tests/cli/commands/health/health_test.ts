@@ -6,9 +6,9 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { RaftKV } from "@raftkv/embed";
-import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
+import { IDS, InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
 import { until } from "../../../support/harness/until.ts";
-import { Hosts, IDS } from "../../../server/membership/hosts.ts";
+import { clientOf, foundStore, withTls } from "../../../server/membership/volumes.ts";
 import { raftkv } from "../../fake_surroundings.ts";
 import { heavy } from "../../../support/heavy.ts";
 
@@ -69,9 +69,9 @@ Deno.test("health does not say ok of a leader that has not noticed the loss of i
 });
 
 heavy.test("any node knows the disks and certificates of all", async () => {
-  await using hosts = new Hosts();
-  await hosts.found("key", IDS);
-  const client = hosts.client("n1");
+  await using site = new InProcessCluster(withTls());
+  await foundStore(site, "key", IDS);
+  const client = clientOf(site, "n1");
   const { nodes } = await until("all reports", async () => {
     const status = await client.status();
     return status.nodes.every(({ host }) => host?.disk !== undefined) && status;

@@ -2,8 +2,9 @@
 
 import { assertEquals, assertMatch } from "@std/assert";
 import type { RunningNode } from "@raftkv/server";
+import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
 import { until } from "../../../support/harness/until.ts";
-import { HASTY, inRole, members, Nodes } from "../../../server/membership/joining_nodes.ts";
+import { HASTY, inRole, JOINING, members } from "../../../server/membership/joining_nodes.ts";
 import { raftkv, type Ran } from "../../fake_surroundings.ts";
 import { heavy } from "../../../support/heavy.ts";
 
@@ -39,53 +40,56 @@ async function runThrough(
 }
 
 Deno.test("each change is reported as made, by what another member shows", async () => {
-  await using nodes = new Nodes();
-  const first = await nodes.start("a");
+  await using site = new InProcessCluster(JOINING);
+  const first = await site.startAt("a");
   const said = async (line: string) => {
     const { code, stdout, stderr } = await runThrough(first, line);
     assertEquals(code, 0, `${line}: ${stderr}`);
     return stdout;
   };
   const learnerId = async () => (await members(first)).members.find(({ id }) => id !== "n1")!.id;
-  assertMatch(await said(`add ${nodes.deadUrl} --learner`), /^added n-\w+ at \S+ as a learner\n/);
+  assertMatch(
+    await said(`add ${site.url("vacant")} --learner`),
+    /^added n-\w+ at \S+ as a learner\n/,
+  );
   const replaced = await learnerId();
   assertMatch(
-    await said(`replace ${replaced} ${nodes.deadUrl} --wait`),
+    await said(`replace ${replaced} ${site.url("vacant")} --wait`),
     /^added .* as a learner, in place of/,
   );
   const id = await learnerId();
   assertMatch(await said(`move ${id} http://127.0.0.1:1`), /is now at/);
   assertEquals(await said(`remove ${id}`), `removed ${id}; 1 voter is left\n`);
 
-  const listen = new URL(nodes.deadUrl).host;
-  await said(`add ${nodes.deadUrl} --learner`);
-  const second = await nodes.join("b", first, { listen });
+  const listen = site.address("vacant");
+  await said(`add ${site.url("vacant")} --learner`);
+  const second = await site.startAt("b", { join: first.url, listen });
   await inRole(first, second, "learner");
   assertEquals(await said(`promote ${second.nodeId}`), `${second.nodeId} votes; 2 voters in all\n`);
 });
 
 Deno.test("a command that waits goes on at the other members", async () => {
-  await using nodes = new Nodes();
-  const first = await nodes.start("a");
-  const adding = runThrough(first, `add ${nodes.deadUrl} --wait`);
+  await using site = new InProcessCluster(JOINING);
+  const first = await site.startAt("a");
+  const adding = runThrough(first, `add ${site.url("vacant")} --wait`);
   await until("the new member", async () => (await members(first)).members.length === 2);
-  const second = await nodes.join("b", first, { listen: new URL(nodes.deadUrl).host });
+  const second = await site.startAt("b", { join: first.url, listen: site.address("vacant") });
   assertEquals((await adding).stdout, `${second.nodeId} votes; 2 voters in all\n`);
 });
 
 Deno.test("the outcome stays unknown unless the members have changed as requested", async () => {
-  await using nodes = new Nodes();
-  const first = await nodes.start("a");
-  const lost = await runThrough(first, `add ${nodes.deadUrl}`, { isPassed: false });
+  await using site = new InProcessCluster(JOINING);
+  const first = await site.startAt("a");
+  const lost = await runThrough(first, `add ${site.url("vacant")}`, { isPassed: false });
   assertEquals(lost.code, 3);
   assertEquals((await runThrough(first, "remove n9")).code, 3);
   assertEquals((await runThrough(first, "promote n1")).code, 3);
 });
 
 Deno.test("the members of another store do not confirm a change", async () => {
-  await using nodes = new Nodes();
-  const [first, other] = await Promise.all([nodes.start("a"), nodes.start("b")]);
-  await runThrough(first, `add ${nodes.deadUrl} --learner`);
+  await using site = new InProcessCluster(JOINING);
+  const [first, other] = await Promise.all([site.startAt("a"), site.startAt("b")]);
+  await runThrough(first, `add ${site.url("vacant")} --learner`);
   const learner = (await members(first)).members.find(({ id }) => id !== "n1")!;
   const gateway = { isPassed: false, successor: other };
   const { code, stdout } = await runThrough(first, `remove ${learner.id}`, gateway);
@@ -93,10 +97,10 @@ Deno.test("the members of another store do not confirm a change", async () => {
 });
 
 heavy.test("a member reports its own removal", async () => {
-  await using nodes = new Nodes();
-  const first = await nodes.start("a");
+  await using site = new InProcessCluster(JOINING);
+  const first = await site.startAt("a");
   for (const name of ["b", "c"]) {
-    const node = await nodes.join(name, first, HASTY);
+    const node = await site.startAt(name, { join: first.url, ...HASTY });
     await inRole(first, node, "voter");
     const args = ["member", "remove", node.nodeId, "--node", node.url, "--timeout", "60s"];
     const { stdout, stderr } = await raftkv(args);

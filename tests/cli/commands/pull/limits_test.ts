@@ -4,10 +4,9 @@ import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { RawValue } from "@raftkv/client";
 import { refusalOfName } from "../../../../cli/commands/pull/file_name.ts";
 import { planPull } from "../../../../cli/commands/pull/plan.ts";
-import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
+import { IN_MEMORY, InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
 import { raftkv } from "../../fake_surroundings.ts";
 import { withNode, withToken } from "../../in_process_node.ts";
-import { LateNode } from "../../late_node.ts";
 import { folderOf } from "../sync/sources.ts";
 import { filesIn, putAll } from "./folders.ts";
 
@@ -119,12 +118,13 @@ Deno.test("--delete spares the certificates in use", async () => {
 
 Deno.test("--delete refuses the root of the file system in any spelling", async () => {
   // Without a node, not even a broken guard lets the pull reach a file.
-  await using absent = new LateNode();
+  await using absent = new InProcessCluster(IN_MEMORY);
+  const env = { RAFTKV_ENDPOINTS: absent.url("n1") };
   using site = folderOf({});
   Deno.symlinkSync("/", `${site.path}/link`);
   for (const folder of ["/", "//.", "/missing/..", `${site.path}/link`]) {
     const line = `pull p/ ${folder} --delete --dry-run`;
-    const { code, stderr } = await raftkv(line.split(" "), { env: absent.env });
+    const { code, stderr } = await raftkv(line.split(" "), { env });
     assertEquals([code, stderr.includes("root of the file system")], [2, true], folder);
   }
 });

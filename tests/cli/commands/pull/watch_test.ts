@@ -3,35 +3,37 @@
 import { assertEquals } from "@std/assert";
 import type { HealthAnswer } from "@raftkv/client";
 import { Lineage } from "../../../../cli/commands/pull/deletion_guards.ts";
+import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
 import { until } from "../../../support/harness/until.ts";
 import { heavy } from "../../../support/heavy.ts";
 import { raftkv } from "../../fake_surroundings.ts";
 import { withNode, withToken } from "../../in_process_node.ts";
-import { LateNode, startCommand } from "../../late_node.ts";
+import { startCommand } from "../../started_command.ts";
 import { folderOf } from "../sync/sources.ts";
 import { filesIn, putAll, Reloads } from "./folders.ts";
 
 Deno.test("a watching pull leaves the files alone in an outage, and reloads whole revisions", async () => {
-  await using node = new LateNode();
+  await using site = new InProcessCluster();
+  const env = { RAFTKV_ENDPOINTS: site.url("n1") };
   using folder = folderOf({ a: "0", b: "0" });
   const line = `pull p/ ${folder.path} --delete`;
-  const once = await raftkv(`${line} --timeout 50ms`.split(" "), { env: node.env });
+  const once = await raftkv(`${line} --timeout 50ms`.split(" "), { env });
   assertEquals(once.code, 1);
 
   const { runProgram, seen } = new Reloads(folder.path);
   await using pull = startCommand(`${line} --watch --settle 1ms -- reload`, {
-    env: node.env,
+    env,
     runProgram,
   });
   const { stderr } = pull.surroundings;
   await until("the cause of the wait", () => stderr.text.includes("no node is running"));
-  const kv = await node.start();
+  const kv = site.connect(await site.startAt("n1"));
   await until("the refusal to delete", () => stderr.text.includes("p/ has no keys"));
   assertEquals(filesIn(folder.path), { a: "0", b: "0" });
   await putAll(kv, { a: "1", b: "1", ".bad": "1" });
   await until("the first reload", () => seen.length > 0);
-  await node.stop();
-  await putAll(await node.start(), { a: "2", b: "2" });
+  await site.stop("n1");
+  await putAll(site.connect(await site.startAt("n1")), { a: "2", b: "2" });
   await until("the second reload", () => Object.keys(filesIn(folder.path)).length === 2 && seen[1]);
   pull.surroundings.stop("interrupt");
   assertEquals([await pull.code, seen], [0, [{ a: "1", b: "1" }, { a: "2", b: "2" }]]);
@@ -55,18 +57,19 @@ Deno.test("a watching pull fails at its start if the token may not read the pref
   }));
 
 heavy.test("a watcher deletes nothing after an empty start, even at a higher revision", async () => {
-  await using node = new LateNode();
+  await using site = new InProcessCluster();
+  const env = { RAFTKV_ENDPOINTS: site.url("n1") };
   using folder = folderOf({});
-  const data = node.site.path("new-volume");
-  const early = await node.start({ data });
+  const data = site.path("new-volume");
+  const early = site.connect(await site.startAt("n1", { data }));
   for (const value of ["1", "2", "3"]) await putAll(early, { b: value });
-  await node.stop();
-  await putAll(await node.start(), { a: "1" });
+  await site.stop("n1");
+  await putAll(site.connect(await site.startAt("n1")), { a: "1" });
   const line = `pull p/ ${folder.path} --watch --delete --settle 1ms --json`;
-  await using pull = startCommand(line, { env: node.env });
+  await using pull = startCommand(line, { env });
   await until("the first pull", () => filesIn(folder.path).a);
-  await node.stop();
-  const kv = await node.start({ data });
+  await site.stop("n1");
+  const kv = site.connect(await site.startAt("n1", { data }));
   await until("a key of the new store", () => filesIn(folder.path).b);
   await putAll(kv, { c: "4" });
   await until("another one", () => filesIn(folder.path).c);

@@ -2,9 +2,8 @@
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { connect } from "@raftkv/client";
-import { loadNodeConfig, type RunningNode, startNode } from "@raftkv/server";
 import { readIdentity } from "@raftkv/storage";
-import { Ports } from "../../../support/harness/ports.ts";
+import { IDS, IN_MEMORY, InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
 import { until } from "../../../support/harness/until.ts";
 import { raftkv } from "../../fake_surroundings.ts";
 import { withNode } from "../../in_process_node.ts";
@@ -21,16 +20,11 @@ async function withFolder(work: (folder: string) => Promise<void>): Promise<void
   }
 }
 
-function start(flags: Readonly<Record<string, string>>): Promise<RunningNode> {
-  return startNode(loadNodeConfig({ flags, env: {}, file: null }));
-}
-
 /** A store of one node with some hundred keys and a session, saved to a file. */
 async function saved(folder: string): Promise<{ file: string; clusterId: string }> {
-  await using stack = new AsyncDisposableStack();
-  const node = await start({ listen: "127.0.0.1:0", data: ":memory:" });
-  stack.defer(() => node.close());
-  const client = stack.use(connect({ endpoints: [node.url], discover: false }));
+  await using site = new InProcessCluster(IN_MEMORY);
+  const node = await site.start();
+  const client = site.connect(node);
   await Promise.all(
     Array.from({ length: KEYS }, (_, at) => client.put(`key/${at}`, `value ${at}`)),
   );
@@ -57,46 +51,37 @@ Deno.test("save and inspect print the SHA-256 of the whole file", () =>
     })
   ));
 
-heavy.test("a backup restored for three members is a cluster in which everything is there", () =>
-  withFolder(async (folder) => {
-    const { file, clusterId } = await saved(folder);
-    using ports = new Ports();
-    const ids = ["n1", "n2", "n3"];
-    const cluster = ids.map((id, at) => `${id}=http://127.0.0.1:${ports.numbers[at]}`).join(",");
-    const told = await Promise.all(ids.map(async (id) => {
-      const args = ["--data", `${folder}/${id}`, "--id", id, "--cluster", cluster, "--json"];
-      const { code, stdout, stderr } = await raftkv(["snapshot", "restore", file, ...args]);
-      assertEquals([code, stderr], [0, ""]);
-      return JSON.parse(stdout);
-    }));
-    for (const key of ["clusterId", "stateDigest", "firstIndex", "keys"]) {
-      assertEquals(new Set(told.map((each) => each[key])).size, 1, key);
-    }
-    assert(told[0].clusterId !== clusterId && told[0].firstIndex > 1_000_000_000);
-    assertEquals(await readIdentity(`${folder}/n2`), {
-      clusterId: told[0].clusterId,
-      nodeId: told[1].nodeId,
-    });
-
-    await using stack = new AsyncDisposableStack();
-    for (const [at, id] of ids.entries()) {
-      const listen = cluster.split(",")[at]!.replace(/^.*\/\//, "");
-      const node = await start({ id, listen, cluster, data: `${folder}/${id}` });
-      stack.defer(() => node.close());
-    }
-    for (const pair of cluster.split(",")) {
-      const endpoints = [pair.slice(3)];
-      // Who had followed the old cluster beyond the backup is told to begin anew.
-      const watch = await fetch(`${endpoints[0]}/v1/watch?prefix=&revision=700`);
-      assertEquals([watch.status, (await watch.json()).error.code], [410, "compacted"]);
-      const client = stack.use(connect({ endpoints, discover: false, timeoutMs: 20_000 }));
-      const found = new Map<string, unknown>();
-      for await (const { key, value } of client.list()) found.set(key, value);
-      assertEquals([...found.keys()].filter((key) => !key.startsWith("new/")).length, KEYS + 1);
-      for (let at = 0; at < KEYS; at++) assertEquals(found.get(`key/${at}`), `value ${at}`);
-      await client.put(`new/${endpoints[0]}`, 1);
-    }
+heavy.test("a backup restored for three members is a cluster in which everything is there", async () => {
+  await using site = new InProcessCluster({ security: "none" });
+  const { file, clusterId } = await saved(site.files.path);
+  const cluster = site.list();
+  const told = await Promise.all(IDS.map(async (id) => {
+    const args = ["--data", site.path(id), "--id", id, "--cluster", cluster, "--json"];
+    const { code, stdout, stderr } = await raftkv(["snapshot", "restore", file, ...args]);
+    assertEquals([code, stderr], [0, ""]);
+    return JSON.parse(stdout);
   }));
+  for (const key of ["clusterId", "stateDigest", "firstIndex", "keys"]) {
+    assertEquals(new Set(told.map((each) => each[key])).size, 1, key);
+  }
+  assert(told[0].clusterId !== clusterId && told[0].firstIndex > 1_000_000_000);
+  assertEquals(await readIdentity(site.path("n2")), {
+    clusterId: told[0].clusterId,
+    nodeId: told[1].nodeId,
+  });
+
+  for (const { url } of await site.startMembers()) {
+    // Who had followed the old cluster beyond the backup is told to begin anew.
+    const watch = await fetch(`${url}/v1/watch?prefix=&revision=700`);
+    assertEquals([watch.status, (await watch.json()).error.code], [410, "compacted"]);
+    const client = site.connect({ url });
+    const found = new Map<string, unknown>();
+    for await (const { key, value } of client.list()) found.set(key, value);
+    assertEquals([...found.keys()].filter((key) => !key.startsWith("new/")).length, KEYS + 1);
+    for (let at = 0; at < KEYS; at++) assertEquals(found.get(`key/${at}`), `value ${at}`);
+    await client.put(`new/${url}`, 1);
+  }
+});
 
 heavy.test("inspect tells what is in a backup, and refuses one that is not whole", () =>
   withFolder(async (folder) => {
@@ -214,45 +199,31 @@ Deno.test("restore needs to know where, who and with whom", async () => {
   for (const line of lines) assertEquals((await raftkv(["snapshot", ...line])).code, 2, `${line}`);
 });
 
-Deno.test("each node that is asked writes a snapshot now, though none is due", () =>
-  withFolder(async (folder) => {
-    await using stack = new AsyncDisposableStack();
-    const node = await start({ listen: "127.0.0.1:0", data: `${folder}/n1` });
-    stack.defer(() => node.close());
-    using ports = new Ports();
-    const nobody = `http://127.0.0.1:${ports.numbers[0]}`;
-    const both = ["--node", node.url, "--node", nobody, "--timeout", "5s"];
-    const { code, stdout } = await raftkv(["snapshot", "take", ...both]);
-    assertEquals(code, 1);
-    assertMatch(stdout, /n1 has a snapshot up to entry \d+, \d+ bytes\n\S+ {2}no snapshot: /);
-    const files = await Array.fromAsync(Deno.readDir(`${folder}/n1`));
-    assert(files.some(({ name }) => /^snapshot-\d+\.bin$/.test(name)), "it is on disk");
-  }));
+Deno.test("each node that is asked writes a snapshot now, though none is due", async () => {
+  await using site = new InProcessCluster({ security: "none" });
+  const node = await site.start();
+  const both = ["--node", node.url, "--node", site.url("vacant"), "--timeout", "5s"];
+  const { code, stdout } = await raftkv(["snapshot", "take", ...both]);
+  assertEquals(code, 1);
+  assertMatch(stdout, /n1 has a snapshot up to entry \d+, \d+ bytes\n\S+ {2}no snapshot: /);
+  const files = await Array.fromAsync(Deno.readDir(site.path("n1")));
+  assert(files.some(({ name }) => /^snapshot-\d+\.bin$/.test(name)), "it is on disk");
+});
 
-heavy.test("asked for a snapshot again, each node frees the log that the last one covers", () =>
-  withFolder(async (folder) => {
-    await using stack = new AsyncDisposableStack();
-    using ports = new Ports();
-    const ids = ["n1", "n2", "n3"];
-    const urls = ids.map((_, at) => `http://127.0.0.1:${ports.numbers[at]}`);
-    const cluster = ids.map((id, at) => `${id}=${urls[at]}`).join(",");
-    const starting = ids.map((id, at) =>
-      start({ id, cluster, listen: urls[at]!.slice(7), data: `${folder}/${id}` })
-    );
-    for (const node of await Promise.all(starting)) stack.defer(() => node.close());
-    const client = stack.use(connect({ endpoints: urls, timeoutMs: 20_000 }));
-    // More than one segment holds.
-    const megabyte = "x".repeat(1_000_000);
-    await Promise.all(Array.from({ length: 18 }, (_, at) => client.put(`large/${at}`, megabyte)));
+heavy.test("asked for a snapshot again, each node frees the log that the last one covers", async () => {
+  await using site = new InProcessCluster({ security: "none" });
+  const urls = (await site.startMembers()).map(({ url }) => url);
+  await using client = connect({ endpoints: urls, timeoutMs: 20_000 });
+  // More than one segment holds.
+  const megabyte = "x".repeat(1_000_000);
+  await Promise.all(Array.from({ length: 18 }, (_, at) => client.put(`large/${at}`, megabyte)));
 
-    const take = ["snapshot", "take", ...urls.flatMap((url) => ["--node", url])];
-    for (const _ of ["first", "again"]) {
-      const { code, stdout } = await raftkv([...take, "--timeout", "1m"]);
-      assertEquals(code, 0, stdout);
-    }
-    const hasFirstSegment = (id: string) =>
-      [...Deno.readDirSync(`${folder}/${id}`)].some(({ name }) =>
-        name.startsWith("wal-0000000001")
-      );
-    await until("every node to remove its first segment", () => !ids.some(hasFirstSegment));
-  }));
+  const take = ["snapshot", "take", ...urls.flatMap((url) => ["--node", url])];
+  for (const _ of ["first", "again"]) {
+    const { code, stdout } = await raftkv([...take, "--timeout", "1m"]);
+    assertEquals(code, 0, stdout);
+  }
+  const hasFirstSegment = (id: string) =>
+    [...Deno.readDirSync(site.path(id))].some(({ name }) => name.startsWith("wal-0000000001"));
+  await until("every node to remove its first segment", () => !IDS.some(hasFirstSegment));
+});

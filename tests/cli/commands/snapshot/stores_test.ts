@@ -3,10 +3,10 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { findingsOf } from "@raftkv/core/api/findings";
 import { listScheduled } from "@raftkv/server/backup-files";
-import { InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
+import { IDS, InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
 import { TemporaryDirectory } from "../../../support/harness/temporary_directory.ts";
 import { until } from "../../../support/harness/until.ts";
-import { Hosts, IDS } from "../../../server/membership/hosts.ts";
+import { foundStore, withTls } from "../../../server/membership/volumes.ts";
 import { raftkv } from "../../fake_surroundings.ts";
 import { withNode } from "../../in_process_node.ts";
 import { heavy } from "../../../support/heavy.ts";
@@ -142,13 +142,12 @@ Deno.test("the remedies of an empty store beside backups restore the data and en
 });
 
 heavy.test("a node without a majority gives a stale backup to a valid token, and marks it", async () => {
-  await using hosts = new Hosts();
-  const { site } = hosts;
-  await hosts.found("key", IDS);
-  await hosts.stop("n2", "n3");
+  await using site = new InProcessCluster(withTls());
+  await foundStore(site, "key", IDS);
+  await site.stop("n2", "n3");
   const file = site.path("last.backup");
   const save = (token: string, ...flags: string[]) =>
-    raftkv(["snapshot", "save", file, "--node", hosts.url("n1"), ...flags], {
+    raftkv(["snapshot", "save", file, "--node", site.url("n1"), ...flags], {
       env: { RAFTKV_CACERT: site.path("ca.crt"), RAFTKV_TOKEN: token },
     });
   const [fresh, denied] = await Promise.all([
@@ -160,7 +159,7 @@ heavy.test("a node without a majority gives a stale backup to a valid token, and
   assertStringIncludes((await save(site.root, "--stale")).stdout, "possibly stale");
   const inspected = JSON.parse((await raftkv(["snapshot", "inspect", file, "--json"])).stdout);
   assertEquals([inspected.stale, inspected.keys], [true, 1]);
-  const member = ["--id", "n1", "--cluster", `n1=${hosts.url("n1")}`];
+  const member = ["--id", "n1", "--cluster", `n1=${site.url("n1")}`];
   const restored = await raftkv([
     "snapshot",
     "restore",
