@@ -6,9 +6,9 @@ import type { JobTime, JobTimes } from "./times.ts";
 /** A job mostly waits if it uses less than this share of a core. */
 const WAITING_CPU_MAX = 0.25;
 
-/** What decides the start of a job. */
+/** The limits and times that decide the start of a job. */
 export interface Schedule {
-  /** How many busy jobs run at once. Two jobs that mostly wait share a slot. */
+  /** The number of busy jobs that run at once. Two jobs that mostly wait share a slot. */
   readonly slots: number;
   /** A job without a time counts as long and busy. */
   readonly times: JobTimes;
