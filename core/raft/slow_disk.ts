@@ -18,6 +18,9 @@ const MARGIN = 8;
 /** The limit of that margin: more than four syncs of 1.5 s, and less than two thirds of a lease of 10 s. */
 const STALL_MS_MAX = 6_500;
 
+/** The election timeouts for which a batch may be late while the followers commit without it. */
+const LATE_TIMEOUTS_MAX = 5;
+
 /** Returns the reason for which a leader must step down for its disk; null if it has none. */
 export function diskFaultOf(
   state: NodeState<unknown>,
@@ -27,6 +30,8 @@ export function diskFaultOf(
   const writingMs = durability.writingForMs(nowMs);
   if (writingMs < electionTimeoutMsMin) return null;
   if (writingMs >= MARGIN * followersWriteMs(state, leader)) return "slow_disk";
+  // An overloaded thread makes a batch late, too. While entries commit, holders can renew.
+  if (!isStalled(state) && writingMs < LATE_TIMEOUTS_MAX * electionTimeoutMsMin) return null;
   // Slow batches may be the onset of a stall, so they count only if the leader's vote was slow too.
   const usualWriteMs = Math.min(durability.usualWriteMs, leader.voteWriteMs);
   // A disk on which every batch exceeds the limit must still commit.

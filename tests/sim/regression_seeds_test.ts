@@ -12,7 +12,7 @@ const SEEDS: readonly (readonly [SimulatorName, readonly number[]])[] = [
     30343, 103392, 900064, 900163,
   ]],
   ["nodes", [951, 50574, 7620070]],
-  ["liveness", [8700002, 8700004]],
+  ["liveness", [8700002, 8700004, 9100220]],
 ];
 
 for (const [simulator, seeds] of SEEDS) {

@@ -121,6 +121,17 @@ Deno.test("a leader with a slow disk takes commands while its followers commit t
   }
 });
 
+// [E-20]
+Deno.test("a late batch of a quick disk is no stall while the followers commit", () => {
+  const afterCommits = (count: number) => {
+    const harness = leader();
+    for (let at = 0; at < count; at++) store(pass(write(harness), 700));
+    return harness;
+  };
+  assertEquals(stepDownOf(afterCommits(7)), [100, "stalled_disk"]);
+  assertEquals(stepDownOf(write(afterCommits(2))), [1_000, "stalled_disk"]);
+});
+
 // [T-2]
 Deno.test("a transfer allows for the syncs of its target", () => {
   const harness = write(slowLeader(1_200));
