@@ -15,7 +15,7 @@ import { needs } from "../support/needs.ts";
 
 needs("npm", "git", "ps").test("every way works with Deno alone or Node alone", async (t) => {
   await using sources = await buildSources();
-  for (const way of WAYS) await t.step(way.name, async () => void await follow(way, sources));
+  for (const way of WAYS) await t.step(way.name, () => follow(way, sources));
 });
 
 needs("npm", "git", "ps").test("the packages for npm keep their promises", async (t) => {

@@ -35,18 +35,12 @@ export async function buildSources(): Promise<Sources> {
   return { env: { REPO, JSR_URL: jsr.url }, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }
 
-/** Returns the time until a written value was read back, and the size of the home without data. */
-export async function follow(
-  { lines, program }: Way,
-  { env }: Sources,
-): Promise<{ readonly seconds: number; readonly megabytes: number }> {
+/** Installs RaftKV in one way, and checks that a written value can be read back. */
+export async function follow({ lines, program }: Way, { env }: Sources): Promise<void> {
   using home = new Home(env);
   home.hide(lines.some((line) => /^np[mx] /.test(line)) ? ["deno"] : ["node", "npm", "npx"]);
-  const timeMs = program === undefined
-    ? await timeCluster(home, lines)
-    : await timeProgram(home, { lines, program, env });
-  const kibibytes = parseInt(await home.run("rm -rf ./*data raftkv/data", "du -sk ."));
-  return { seconds: timeMs / 1000, megabytes: kibibytes * 1024 / 1e6 };
+  if (program === undefined) await tryCluster(home, lines);
+  else await tryProgram(home, { lines, program, env });
 }
 
 /** Returns the command lines of the running nodes of a cluster. */
@@ -55,27 +49,22 @@ export async function nodesOf(home: Home, { program }: Started): Promise<string[
   return processes.filter((line) => parseInt(line) === program.pid && line.includes(" serve "));
 }
 
-async function timeCluster(home: Home, lines: readonly string[]): Promise<number> {
-  const startMs = performance.now();
+async function tryCluster(home: Home, lines: readonly string[]): Promise<void> {
   await using cluster = await home.startCluster(lines);
   const [first, , third] = cluster.urls;
   await (await fetch(`${first}/kv/a`, { method: "PUT", body: '{"value":"b"}' })).text();
   assertEquals((await (await fetch(`${third}/kv/a`)).json()).value, "b");
-  const timeMs = performance.now() - startMs;
   const nodes = await nodesOf(home, cluster);
   assertEquals(nodes.map((line) => line.includes(V8_FLAGS)), [true, true, true], `${nodes}`);
-  return timeMs;
 }
 
-async function timeProgram(
+async function tryProgram(
   home: Home,
   { lines, program, env }: Required<Omit<Way, "name">> & Pick<Sources, "env">,
-): Promise<number> {
+): Promise<void> {
   using host = new Home(env);
   await using cluster = await host.startCluster(['deno run -A "$REPO/dist/raftkv.js" cluster']);
   home.write("main.mjs", program);
-  const startMs = performance.now();
   const said = await home.run(`${lines.join(" && ")} ${cluster.urls[0]}`);
   assert(/^b$/m.test(said), said);
-  return performance.now() - startMs;
 }
