@@ -3,7 +3,7 @@
 
 import { V8_FLAGS } from "../../cli/program.ts";
 import { writeBundle } from "../../tools/bundle/main.ts";
-import type { Place } from "../../tests/support/harness/processes/network.ts";
+import type { NodeAddresses } from "../../tests/support/harness/processes/network.ts";
 import { NodeProcess } from "../../tests/support/harness/processes/node_process.ts";
 import { ProcessCluster } from "../../tests/support/harness/processes/process_cluster.ts";
 import { runOrThrow } from "../../tools/run.ts";
@@ -172,7 +172,7 @@ export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
     return added;
   }
 
-  #nodeAt(place: Place, origin: readonly string[]): RaftKvNode {
+  #nodeAt(place: NodeAddresses, origin: readonly string[]): RaftKvNode {
     const args = [
       ...[...RUN, ...this.#runtimeFlags, this.path(BUNDLE)],
       ...["serve", "--supervised", "--listen", new URL(place.url).host],
@@ -218,7 +218,7 @@ class RaftKvNode extends NodeProcess implements SystemNode {
   readonly #client: HttpClient;
 
   constructor(
-    place: Place,
+    place: NodeAddresses,
     { args, client }: { readonly args: readonly string[]; readonly client: HttpClient },
   ) {
     super(place);

@@ -2,10 +2,17 @@
 // worker, and a second one is its alarm: the runtime's timers are late by up to a millisecond.
 
 import { writeAll } from "../../server/listener/connection.ts";
-import { type Place, type Route, routeOf } from "../../tests/support/harness/processes/network.ts";
+import {
+  type NodeAddresses,
+  type Route,
+  routeOf,
+} from "../../tests/support/harness/processes/network.ts";
 
 /** Opens a relay in front of each place, which delays each direction by `delayMs`. */
-export async function startRelay(places: readonly Place[], delayMs: number): Promise<Disposable> {
+export async function startRelay(
+  places: readonly NodeAddresses[],
+  delayMs: number,
+): Promise<Disposable> {
   const worker = new Worker(import.meta.url, { type: "module", name: RELAY });
   await new Promise((resolve, reject) => {
     worker.onmessage = resolve;

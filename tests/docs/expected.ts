@@ -143,7 +143,7 @@ export const COMMANDS: readonly ExpectedCommand[] = [
   {
     begins: "deno task cluster",
     elsewhere: {
-      file: "tests/process/place.ts",
+      file: "tests/process/cluster_task.ts",
       says: "task(args, { isGroupLeader: true })",
     },
   },

@@ -11,7 +11,7 @@ import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { until } from "../support/harness/until.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";
 import { LINUX, needs } from "../support/needs.ts";
-import { shown } from "./place.ts";
+import { shown } from "./cluster_task.ts";
 
 type Variables = Record<string, string>;
 

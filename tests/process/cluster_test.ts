@@ -1,7 +1,7 @@
 // `deno task cluster`: start, stop and mistakes of a new user.
 
 import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
-import { Place, shown } from "./place.ts";
+import { ClusterTask, shown } from "./cluster_task.ts";
 import type { Program } from "../support/harness/program.ts";
 import { signalTo } from "./signal.ts";
 import { heavy } from "../support/heavy.ts";
@@ -29,7 +29,7 @@ async function assertRefused(program: Program, message: RegExp): Promise<void> {
 }
 
 heavy.test("raftkv cluster says who leads, where and what to try; Ctrl-C stops it, a second start carries on", async () => {
-  await using place = new Place();
+  await using place = new ClusterTask();
   const [first = 0, second = 0, third = 0] = place.ports();
   const program = await place.up();
   const [, leader] = await shown(program, /The cluster is up: (n[123]) leads in term \d+\n/);
@@ -57,7 +57,7 @@ heavy.test("raftkv cluster says who leads, where and what to try; Ctrl-C stops i
 });
 
 heavy.test("a node that is killed is started again, and the cluster says so", async () => {
-  await using place = new Place();
+  await using place = new ClusterTask();
   const [port = 0] = place.ports();
   const program = await place.up();
   await put(port, "before");
@@ -73,28 +73,28 @@ heavy.test("a node that is killed is started again, and the cluster says so", as
 });
 
 heavy.test("nodes do not outlive a cluster that is killed", async () => {
-  await using place = new Place();
+  await using place = new ClusterTask();
   const program = await place.up({ isTask: false });
   await program.kill();
   await place.empty();
 });
 
 heavy.test("a port that is taken is one clear line", async () => {
-  await using place = new Place();
+  await using place = new ClusterTask();
   const [, port = 0] = place.ports();
   using _taken = Deno.listen({ hostname: "127.0.0.1", port });
   await assertRefused(place.start(), new RegExp(`Cannot start n2: .*${port}`));
 });
 
 heavy.test("a directory that cannot be made is one clear line", async () => {
-  await using place = new Place();
+  await using place = new ClusterTask();
   const file = `${place.directory}/file`;
   await Deno.writeTextFile(file, "");
   await assertRefused(place.start({ data: `${file}/data` }), /Cannot start n[123]: .*file\/data/);
 });
 
 heavy.test("a directory in use by another process is one clear line, and that one goes on", async () => {
-  await using place = new Place();
+  await using place = new ClusterTask();
   const [port = 0] = place.ports();
   await place.up();
   await assertRefused(place.start({ set: 1 }), /Cannot start n[123]: .*/);

@@ -8,7 +8,7 @@ import { MAIN } from "../support/harness/processes/served_node.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { withNode } from "../cli/in_process_node.ts";
 import { LINUX, needs, slow } from "../support/needs.ts";
-import { shown } from "./place.ts";
+import { shown } from "./cluster_task.ts";
 
 const CONFIG = fileURLToPath(new URL("../../deno.json", import.meta.url));
 const TASK = new URL("../../cli/task.ts", import.meta.url).href;

@@ -53,6 +53,7 @@ const MOVES: readonly (readonly [from: string, to: string])[] = [
   ["tests/cli/undo_test.ts", "tests/cli/bulk/undo_test.ts"],
   ["tests/cli/wal_test.ts", "tests/cli/commands/wal_test.ts"],
   ["tests/cli/proxy/", "tests/cli/commands/proxy/"],
+  ["tests/process/place.ts", "tests/process/cluster_task.ts"],
   ["tests/client/age_test.ts", "tests/client/request/age_test.ts"],
   ["tests/client/bulk_test.ts", "tests/client/bulk/bulk_test.ts"],
   ["tests/client/claim_loss_test.ts", "tests/client/lease/claim_loss_test.ts"],

@@ -4,7 +4,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { assert } from "@std/assert";
 import { parseReport } from "../../../cli/commands/cluster/node_report.ts";
-import { Network, type Place, routeOf } from "../../support/harness/processes/network.ts";
+import { Network, type NodeAddresses, routeOf } from "../../support/harness/processes/network.ts";
 import type { ServedNode } from "../../support/harness/processes/served_node.ts";
 import { until } from "../../support/harness/until.ts";
 import type { Journal } from "../journal.ts";
@@ -143,7 +143,7 @@ export class EnduranceCluster implements AsyncDisposable {
     this.#network[Symbol.dispose]();
   }
 
-  #member({ url, peerUrl }: Place, flags: readonly string[]): ServedNode {
+  #member({ url, peerUrl }: NodeAddresses, flags: readonly string[]): ServedNode {
     const origin = [...flags, "--advertise", peerUrl, "--heal", "on"];
     const node = this.#node(`n${++this.#lastId}`, { url, origin });
     this.throttle(node, null);

@@ -2,14 +2,14 @@
 
 import { assertEquals } from "@std/assert";
 import { BrowserPage } from "../../process/browser_page.ts";
-import { Place } from "../../process/place.ts";
+import { ClusterTask } from "../../process/cluster_task.ts";
 import { until } from "../../support/harness/until.ts";
 import { needs } from "../../support/needs.ts";
 
 needs("chromium").test(
   "a newcomer is told who leads and why, and stops the leader in the playground",
   async () => {
-    await using place = new Place();
+    await using place = new ClusterTask();
     await place.up();
     await using page = await BrowserPage.open(`http://localhost:${place.ports()[0]}/`);
     await page.click("How this cluster works");

@@ -6,7 +6,7 @@ import type { NodeView, Note } from "./frame.ts";
 import { entriesName, listOf } from "./wording.ts";
 
 /** The part of one node in an event. */
-export interface Turn {
+export interface Cycle {
   readonly before: NodeView;
   readonly after: NodeView;
   readonly received: { readonly from: string; readonly message: Message } | undefined;
@@ -16,14 +16,14 @@ export interface Turn {
 type Findings = Generator<readonly [rule: RuleId, predicate: string]>;
 
 /** Returns a sentence and a rule for each notable effect. */
-export function narrate(turn: Turn): Note[] {
+export function narrate(turn: Cycle): Note[] {
   const { before, after } = turn;
   if (before.role === "down" || after.role === "down") return [];
   return [...roleChanges(turn), ...answers(turn), ...logChanges(turn), ...memberChanges(turn)]
     .map(([rule, predicate]) => ({ kind: "protocol", rule, text: `${after.id} ${predicate}.` }));
 }
 
-function* roleChanges({ before, after, received }: Turn): Findings {
+function* roleChanges({ before, after, received }: Cycle): Findings {
   const { role, term } = after;
   if (role === before.role && term === before.term) {
     if (before.leaderId === null || after.leaderId !== null || after.timer === null) return;
@@ -47,7 +47,7 @@ function* roleChanges({ before, after, received }: Turn): Findings {
   }
 }
 
-function* answers({ before, after, received, sent }: Turn): Findings {
+function* answers({ before, after, received, sent }: Cycle): Findings {
   if (received === undefined) return;
   const { from, message } = received;
   if (sent.some(({ type }) => type === "append_rejected") && "previous" in message) {
@@ -76,7 +76,7 @@ function* answers({ before, after, received, sent }: Turn): Findings {
   }
 }
 
-function* logChanges({ before, after }: Turn): Findings {
+function* logChanges({ before, after }: Cycle): Findings {
   const { snapshotIndex, durableIndex, commitIndex, lastIndex } = after;
   if (snapshotIndex > before.snapshotIndex) {
     yield snapshotIndex > before.appliedIndex
@@ -111,7 +111,7 @@ function* logChanges({ before, after }: Turn): Findings {
   }
 }
 
-function* memberChanges({ before, after }: Turn): Findings {
+function* memberChanges({ before, after }: Cycle): Findings {
   if (after.role === "learner" && before.role !== "learner") yield ["M-5", "joins as a learner"];
   if (after.role !== "leader" || after.votersOutgoing.length === before.votersOutgoing.length) {
     return;

@@ -12,7 +12,7 @@ import type {
   NodeView,
   Note,
 } from "./frame.ts";
-import { narrate, type Turn } from "./narration.ts";
+import { type Cycle, narrate } from "./narration.ts";
 import { type Labels, viewOf } from "./node_view.ts";
 import { messageNames } from "./wording.ts";
 
@@ -22,7 +22,7 @@ class Observations {
   readonly notes: Note[] = [];
   readonly sent: Flight[] = [];
   readonly stepped = new Set<string>();
-  readonly received = new Map<string, Turn["received"]>();
+  readonly received = new Map<string, Cycle["received"]>();
 }
 
 /** The recorder of one cluster. */

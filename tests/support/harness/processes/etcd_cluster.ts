@@ -2,7 +2,7 @@
 
 import type { SecureClientSessionOptions } from "node:http2";
 import { GrpcClient } from "../protocols/grpc_client.ts";
-import type { Place } from "./network.ts";
+import type { NodeAddresses } from "./network.ts";
 import { NodeProcess } from "./node_process.ts";
 import { ProcessCluster } from "./process_cluster.ts";
 import type { Program } from "../program.ts";
@@ -68,11 +68,11 @@ export interface EtcdNodeOptions extends Omit<EtcdOptions, "size"> {
 
 /** One node of etcd. */
 export class EtcdNode extends NodeProcess {
-  readonly #place: Place;
+  readonly #place: NodeAddresses;
   readonly #options: EtcdNodeOptions;
   #client: GrpcClient | null = null;
 
-  constructor(place: Place, options: EtcdNodeOptions) {
+  constructor(place: NodeAddresses, options: EtcdNodeOptions) {
     super(place);
     this.#place = place;
     this.#options = options;

@@ -15,7 +15,7 @@ export interface NetworkOptions {
 }
 
 /** The id and the addresses of a node. */
-export interface Place {
+export interface NodeAddresses {
   readonly id: string;
   /** The URL for clients. */
   readonly url: string;
@@ -34,11 +34,11 @@ export interface Route {
 /** Hands out places and ports, and keeps them reserved until its end. */
 export class Network implements Disposable {
   /** The places of the first nodes, with the ids `n1`, `n2` and so on. */
-  readonly founders: readonly Place[];
+  readonly founders: readonly NodeAddresses[];
   readonly #options: NetworkOptions;
   readonly #blocks = new DisposableStack();
   readonly #unusedPorts: number[] = [];
-  readonly #places: Place[] = [];
+  readonly #places: NodeAddresses[] = [];
 
   constructor(options: NetworkOptions = {}) {
     this.#options = options;
@@ -51,13 +51,13 @@ export class Network implements Disposable {
   }
 
   /** Returns the first place that none of the nodes has. It may be that of a former member. */
-  vacantPlace(nodes: readonly { readonly url: string }[]): Place {
-    const isVacant = (place: Place) => nodes.every(({ url }) => url !== place.url);
+  vacantPlace(nodes: readonly { readonly url: string }[]): NodeAddresses {
+    const isVacant = (place: NodeAddresses) => nodes.every(({ url }) => url !== place.url);
     return this.#places.find(isVacant) ?? this.#addPlace();
   }
 
   /** Returns the place of a node. */
-  placeOf({ url }: { readonly url: string }): Place {
+  placeOf({ url }: { readonly url: string }): NodeAddresses {
     const place = this.#places.find((each) => each.url === url);
     if (place === undefined) throw new RangeError(`Cannot find the place of ${url}`);
     return place;
@@ -80,7 +80,7 @@ export class Network implements Disposable {
     this.#blocks.dispose();
   }
 
-  #addPlace(): Place {
+  #addPlace(): NodeAddresses {
     const url = this.reserveUrl();
     const listenUrl = this.#options.hasPeerPorts ? this.reserveUrl() : url;
     const peerUrl = this.#options.hasRelays ? this.reserveUrl() : listenUrl;
@@ -91,6 +91,6 @@ export class Network implements Disposable {
 }
 
 /** Returns the route of the relay in front of a place. */
-export function routeOf({ peerUrl, listenUrl }: Place): Route {
+export function routeOf({ peerUrl, listenUrl }: NodeAddresses): Route {
   return { from: Number(new URL(peerUrl).port), to: Number(new URL(listenUrl).port) };
 }

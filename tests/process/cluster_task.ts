@@ -18,7 +18,7 @@ interface Setting {
 }
 
 /** Ports and a directory for one test, whose processes all end with it. */
-export class Place implements AsyncDisposable {
+export class ClusterTask implements AsyncDisposable {
   readonly directory: string = Deno.makeTempDirSync({ prefix: "raftkv_" });
   readonly #reserved = new Ports();
   readonly #started: Program[] = [];
