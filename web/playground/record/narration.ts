@@ -16,10 +16,10 @@ export interface Cycle {
 type Findings = Generator<readonly [rule: RuleId, predicate: string]>;
 
 /** Returns a sentence and a rule for each notable effect. */
-export function narrate(turn: Cycle): Note[] {
-  const { before, after } = turn;
+export function narrate(cycle: Cycle): Note[] {
+  const { before, after } = cycle;
   if (before.role === "down" || after.role === "down") return [];
-  return [...roleChanges(turn), ...answers(turn), ...logChanges(turn), ...memberChanges(turn)]
+  return [...roleChanges(cycle), ...answers(cycle), ...logChanges(cycle), ...memberChanges(cycle)]
     .map(([rule, predicate]) => ({ kind: "protocol", rule, text: `${after.id} ${predicate}.` }));
 }
 
