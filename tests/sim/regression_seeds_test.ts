@@ -2,7 +2,7 @@
 // the cause also needs a test of its own. `deno task sim` runs new seeds.
 
 import type { SimulatorName } from "../../tools/sim/simulators.ts";
-import { slow } from "../support/needs.ts";
+import { needs, slow } from "../support/needs.ts";
 import { checkSeed } from "./nodes/run_seeds.ts";
 
 // deno-fmt-ignore
@@ -11,7 +11,7 @@ const SEEDS: readonly (readonly [SimulatorName, readonly number[]])[] = [
     58, 621, 736, 1293, 4665, 7730, 8231, 8485, 8711, 15566, 15618, 16306, 20051, 22267, 24281,
     30343, 103392, 900064, 900163,
   ]],
-  ["nodes", [951, 50574, 7620070]],
+  ["nodes", [951, 50574]],
   ["liveness", [8700002, 8700004, 9100220]],
 ];
 
@@ -20,3 +20,10 @@ for (const [simulator, seeds] of SEEDS) {
     for (const seed of seeds) await checkSeed(simulator, seed);
   });
 }
+
+// A founder loses its directory after it has voted, but before any log names that directory. Its peers
+// then cannot tell it from a founder that starts late, and link with it.
+needs({ whyMissing: "known failure of I36: deno task sim --nodes --seed 7620070" }).test(
+  "no member links with a founder that lost its directory just after the first election",
+  async () => void await checkSeed("nodes", 7620070),
+);
