@@ -5,15 +5,18 @@ import { buildCaller, CallerProcess } from "../../bench/clients/caller_process.t
 import { clientRows } from "../../bench/clients/rounds.ts";
 import { ETCD } from "../../bench/compare/etcd_system.ts";
 import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
-import { LINUX, needs } from "../support/needs.ts";
+import { BEFORE_RELEASE, LINUX, needs } from "../support/needs.ts";
 
-needs(LINUX, ETCD, "node").test("Both libraries run each load in Deno and in Node", async () => {
-  const rows = await clientRows({ rounds: 1, seconds: 0.01, node: "node", onStep: () => {} });
-  assertEquals(rows.length, 8);
-  for (const { work, figures } of rows) {
-    assert(figures.RaftKV!.median > 0 && figures.etcd!.median > 0, work);
-  }
-});
+needs(LINUX, ETCD, "node", BEFORE_RELEASE).test(
+  "Both libraries run each load in Deno and in Node",
+  async () => {
+    const rows = await clientRows({ rounds: 1, seconds: 0.01, node: "node", onStep: () => {} });
+    assertEquals(rows.length, 8);
+    for (const { work, figures } of rows) {
+      assert(figures.RaftKV!.median > 0 && figures.etcd!.median > 0, work);
+    }
+  },
+);
 
 needs("node").test("A refused call fails its load, with the cause", async () => {
   await using site = new InProcessCluster();

@@ -9,7 +9,7 @@ import { limitRemarksOf, type Sample } from "../../bench/fleet/usage_meter.ts";
 import { run } from "../../tools/run.ts";
 import { CHECKOUT } from "../support/harness/checkout.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
-import { LINUX, needs } from "../support/needs.ts";
+import { BEFORE_RELEASE, LINUX, needs } from "../support/needs.ts";
 
 function ledgerOf(lines: readonly string[]): LeaseLedger {
   const ledger = new LeaseLedger();
@@ -89,16 +89,19 @@ Deno.test("The events of a fleet run in their order, with those that they depend
   assertEquals(options.events, ["start", "kill", "capacity", "overload"]);
 });
 
-needs(LINUX).test("The bench registers a fleet on slowed nodes, and leaves no file", async () => {
-  using directory = new TemporaryDirectory();
-  const flags = ["--runs=1", "--clients=ts", "--size=3", "--events=start", "--slow=90"];
-  const { code, stdout, stderr } = await run(
-    Deno.execPath(),
-    ["run", "-A", "bench/fleet.ts", ...flags],
-    { cwd: CHECKOUT, env: { TMPDIR: directory.path } },
-  );
-  assertMatch(stdout, /start: clients that stay unregistered +\| +\| +0 \|/, stderr);
-  // A busy machine may cause an election.
-  assertStringIncludes(stdout, code === 0 ? "has met the aims" : "start: no election");
-  assertEquals([...Deno.readDirSync(directory.path)], []);
-});
+needs(LINUX, BEFORE_RELEASE).test(
+  "The bench registers a fleet on slowed nodes, and leaves no file",
+  async () => {
+    using directory = new TemporaryDirectory();
+    const flags = ["--runs=1", "--clients=ts", "--size=3", "--events=start", "--slow=90"];
+    const { code, stdout, stderr } = await run(
+      Deno.execPath(),
+      ["run", "-A", "bench/fleet.ts", ...flags],
+      { cwd: CHECKOUT, env: { TMPDIR: directory.path } },
+    );
+    assertMatch(stdout, /start: clients that stay unregistered +\| +\| +0 \|/, stderr);
+    // A busy machine may cause an election.
+    assertStringIncludes(stdout, code === 0 ? "has met the aims" : "start: no election");
+    assertEquals([...Deno.readDirSync(directory.path)], []);
+  },
+);

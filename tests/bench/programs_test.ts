@@ -8,7 +8,7 @@ import { APPLICATIONS } from "../../bench/compare/setup.ts";
 import { CHECKOUT } from "../support/harness/checkout.ts";
 import { run } from "../../tools/run.ts";
 import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
-import { needs, slow } from "../support/needs.ts";
+import { BEFORE_RELEASE, needs, slow } from "../support/needs.ts";
 
 const FOLDER = `${CHECKOUT}/bench`;
 
@@ -28,16 +28,19 @@ slow.test("Every benchmark loads, and has help", async () => {
   }
 });
 
-needs(ETCD).test("The loads of documents reach RaftKV by both protocols, and etcd", async () => {
-  await using site = new InProcessCluster();
-  const shapes = SHAPES.slice(-2).map((shape) => ({ ...shape, warmUpRequests: 1 }));
-  const rows = await Array.fromAsync(applicationRows({
-    starts: [startRaftKv, startEtcd].map((start) => () => start({ ...APPLICATIONS, site })),
-    scale: { rounds: 1, seconds: 0.1, kills: 0, memory: 0, idle: 0, imported: 0, keys: 0 },
-    onStep: () => {},
-  }, { tls: { ca: site.read("ca.crt") }, shapes }));
-  assertEquals(rows.length, 9);
-  for (const { work, figures } of rows) {
-    assert(figures.RaftKV!.median > 0 && figures.etcd!.median > 0, work);
-  }
-});
+needs(ETCD, BEFORE_RELEASE).test(
+  "The loads of documents reach RaftKV by both protocols, and etcd",
+  async () => {
+    await using site = new InProcessCluster();
+    const shapes = SHAPES.slice(-2).map((shape) => ({ ...shape, warmUpRequests: 1 }));
+    const rows = await Array.fromAsync(applicationRows({
+      starts: [startRaftKv, startEtcd].map((start) => () => start({ ...APPLICATIONS, site })),
+      scale: { rounds: 1, seconds: 0.1, kills: 0, memory: 0, idle: 0, imported: 0, keys: 0 },
+      onStep: () => {},
+    }, { tls: { ca: site.read("ca.crt") }, shapes }));
+    assertEquals(rows.length, 9);
+    for (const { work, figures } of rows) {
+      assert(figures.RaftKV!.median > 0 && figures.etcd!.median > 0, work);
+    }
+  },
+);

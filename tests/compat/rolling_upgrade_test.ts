@@ -10,12 +10,13 @@ import { until } from "../support/harness/until.ts";
 import { clusterVersionOf, FIRST_RELEASE, historyOf, RELEASES, withRelease } from "./release.ts";
 import { Writers } from "./writers.ts";
 import { openRemote } from "../support/harness/protocols/open_deno_kv.ts";
-import { needs } from "../support/needs.ts";
+import { BEFORE_RELEASE, needs } from "../support/needs.ts";
 
 const SMALL_LOG = ["--snapshot-log-bytes-min", "30000"];
 
 for (const release of RELEASES) {
-  needs(historyOf(release)).test(
+  const isInGate = release === RELEASES[0] || release === RELEASES.at(-1);
+  needs(historyOf(release), ...isInGate ? [] : [BEFORE_RELEASE]).test(
     `nodes of ${release} are upgraded one by one, and no write is lost or done twice`,
     () => withRelease(release, ({ main }) => upgrade(main, release)),
   );

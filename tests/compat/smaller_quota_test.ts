@@ -6,7 +6,7 @@ import { Cluster } from "../support/harness/processes/cluster.ts";
 import { MAIN } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 import { raftkv } from "../process/raftkv.ts";
-import { needs } from "../support/needs.ts";
+import { BEFORE_RELEASE, needs } from "../support/needs.ts";
 import { historyOf, RELEASES, withRelease } from "./release.ts";
 
 const MIB = 2 ** 20;
@@ -15,7 +15,7 @@ const SMALL = ["--memory-share", `${400 * MIB}`];
 const VALUE = "v".repeat(MIB / 2);
 
 for (const release of RELEASES) {
-  needs(historyOf(release)).test(
+  needs(historyOf(release), ...release === RELEASES[0] ? [] : [BEFORE_RELEASE]).test(
     `a store of ${release} that exceeds the new default quota takes writes throughout the upgrade`,
     () => withRelease(release, ({ main }) => upgrade(main)),
   );

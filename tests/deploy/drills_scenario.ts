@@ -24,8 +24,8 @@ const DRILLS = [
   replaceThirdHost,
 ];
 
-const { checkout, blocks }: Installation = JSON.parse(Deno.args[0] ?? "");
-const chosen = DRILLS.filter(({ name }) => name === (Deno.env.get("DRILL") ?? name));
+const { checkout, blocks, only }: Installation & { only?: string } = JSON.parse(Deno.args[0] ?? "");
+const chosen = DRILLS.filter(({ name }) => name === (only ?? name));
 assert(chosen.length > 0, `DRILL must be one of ${DRILLS.map(({ name }) => name).join(", ")}`);
 
 await bootHosts(checkout);

@@ -13,7 +13,7 @@ import { Program } from "../support/harness/program.ts";
 import { MAIN } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 import { drain, failAll } from "../support/client/failed_messages.ts";
-import { needs } from "../support/needs.ts";
+import { BEFORE_RELEASE, needs } from "../support/needs.ts";
 
 const COMMANDS = await loadCommands();
 
@@ -102,44 +102,47 @@ async function interruptOnceHeard(program: Program, cluster: Cluster): Promise<v
   program.signal("SIGINT");
 }
 
-needs("bash").test("every line of the help does what it says when it is pasted", async () => {
-  await using cluster = await Cluster.start();
-  const directory = await Deno.makeTempDir();
-  await Deno.mkdir(`${directory}/bin`);
-  await Deno.mkdir(`${directory}/.config/fish/completions`, { recursive: true });
-  await Deno.writeTextFile(`${directory}/bin/raftkv`, BIN, { mode: 0o755 });
-  await prepare(directory, cluster);
-  const backup = await fetch(`${cluster.urls[0]}/v1/snapshot`);
-  await Deno.writeFile(`${directory}/monday.backup`, await backup.bytes());
-  const failed: string[] = [];
-  for (const { line } of COMMANDS.flatMap(examplesOf)) {
-    if (OF_NODES.test(line)) continue;
-    const places =
-      await (/^raftkv queue /.test(line) ? prepareQueue(cluster) : prepare(directory, cluster));
-    const pasted = Object.entries(places).reduce(
-      (text, [from, to]) => text.replaceAll(from, to),
-      line,
-    );
-    const isEndless = ENDLESS.test(line);
-    await using program = new Program(
-      "bash",
-      ["-o", "pipefail", "-c", isEndless ? `exec ${pasted}` : pasted],
-      {
-        cwd: directory,
-        env: {
-          PATH: `${directory}/bin:${Deno.env.get("PATH")}`,
-          RAFTKV_ENDPOINTS: cluster.urls.join(","),
+needs("bash", BEFORE_RELEASE).test(
+  "every line of the help does what it says when it is pasted",
+  async () => {
+    await using cluster = await Cluster.start();
+    const directory = await Deno.makeTempDir();
+    await Deno.mkdir(`${directory}/bin`);
+    await Deno.mkdir(`${directory}/.config/fish/completions`, { recursive: true });
+    await Deno.writeTextFile(`${directory}/bin/raftkv`, BIN, { mode: 0o755 });
+    await prepare(directory, cluster);
+    const backup = await fetch(`${cluster.urls[0]}/v1/snapshot`);
+    await Deno.writeFile(`${directory}/monday.backup`, await backup.bytes());
+    const failed: string[] = [];
+    for (const { line } of COMMANDS.flatMap(examplesOf)) {
+      if (OF_NODES.test(line)) continue;
+      const places =
+        await (/^raftkv queue /.test(line) ? prepareQueue(cluster) : prepare(directory, cluster));
+      const pasted = Object.entries(places).reduce(
+        (text, [from, to]) => text.replaceAll(from, to),
+        line,
+      );
+      const isEndless = ENDLESS.test(line);
+      await using program = new Program(
+        "bash",
+        ["-o", "pipefail", "-c", isEndless ? `exec ${pasted}` : pasted],
+        {
+          cwd: directory,
+          env: {
+            PATH: `${directory}/bin:${Deno.env.get("PATH")}`,
+            RAFTKV_ENDPOINTS: cluster.urls.join(","),
+          },
         },
-      },
-    );
-    if (isEndless) await interruptOnceHeard(program, cluster);
-    const { code } = await program.ended;
-    const expected = FINDS_NOTHING.test(line) ? 4 : 0;
-    if (code !== expected) failed.push(`${pasted}: ${code} ${program.stderr}`);
-  }
-  await Deno.remove(directory, { recursive: true });
-  assertEquals(failed, []);
-});
+      );
+      if (isEndless) await interruptOnceHeard(program, cluster);
+      const { code } = await program.ended;
+      const expected = FINDS_NOTHING.test(line) ? 4 : 0;
+      if (code !== expected) failed.push(`${pasted}: ${code} ${program.stderr}`);
+    }
+    await Deno.remove(directory, { recursive: true });
+    assertEquals(failed, []);
+  },
+);
 
 needs("bash").test("each line that is left out here is pasted there", async () => {
   const text = await Deno.readTextFile(new URL("./help_nodes_test.ts", import.meta.url));

@@ -9,7 +9,7 @@ import { Ports } from "../support/harness/ports.ts";
 import { Program } from "../support/harness/program.ts";
 import { MAIN } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
-import { needs } from "../support/needs.ts";
+import { BEFORE_RELEASE, needs } from "../support/needs.ts";
 
 const COMMANDS = await loadCommands();
 
@@ -66,7 +66,7 @@ async function done(program: Program, prints: RegExp, notes = /^$/): Promise<voi
   assertMatch(program.stdout, prints);
 }
 
-needs("bash").test(
+needs("bash", BEFORE_RELEASE).test(
   "clusters and nodes begin by the lines of the help, and a member goes on alone",
   async () => {
     await using shell = new Shell();
@@ -107,7 +107,7 @@ needs("bash").test(
   },
 );
 
-needs("bash").test("members come and go by the lines of the help", async () => {
+needs("bash", BEFORE_RELEASE).test("members come and go by the lines of the help", async () => {
   await using cluster = await Cluster.start();
   await using shell = new Shell();
   const [first = ""] = cluster.urls;
@@ -143,7 +143,7 @@ needs("bash").test("members come and go by the lines of the help", async () => {
   );
 });
 
-needs("bash").test("a backup is restored by the line of the help", async () => {
+needs("bash", BEFORE_RELEASE).test("a backup is restored by the line of the help", async () => {
   await using cluster = await Cluster.start();
   await using shell = new Shell();
   const [first = ""] = cluster.urls;

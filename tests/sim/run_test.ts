@@ -1,7 +1,7 @@
 // Whole runs under faults: nothing acknowledged is lost, and a seed is the same run each time.
 
 import { assertEquals } from "@std/assert";
-import { slow } from "../support/needs.ts";
+import { BEFORE_RELEASE, needs } from "../support/needs.ts";
 import { runSeeds } from "../support/sim/run_seeds.ts";
 import { heavy } from "../support/heavy.ts";
 
@@ -9,6 +9,9 @@ heavy.test("no invariant is broken in seeds 1 to 10", async () => {
   await runSeeds(1, 10);
 });
 
-slow.test("no invariant is broken in seeds 1 to 100, which reach every common situation", async () => {
-  assertEquals(await runSeeds(1, 100), []);
-});
+needs(BEFORE_RELEASE).test(
+  "no invariant is broken in seeds 1 to 100, which reach every common situation",
+  async () => {
+    assertEquals(await runSeeds(1, 100), []);
+  },
+);

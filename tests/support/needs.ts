@@ -37,6 +37,11 @@ export const slow: SystemTests = needs();
 /** The need for Linux. */
 export const LINUX: Need = { whyMissing: Deno.build.os === "linux" ? null : "needs Linux" };
 
+/** The need of a test that takes too long for the gate. `deno task test:only` meets it. */
+export const BEFORE_RELEASE: Need = {
+  whyMissing: Deno.env.get("RELEASE_TESTS") === "1" ? null : "long, run by .ci/run --release",
+};
+
 /** Tries a feature of the machine; `attempt` returns why it is missing, or null. */
 export async function probe(attempt: () => Promise<string | null>): Promise<Need> {
   return { whyMissing: isDeferred ? null : await attempt() };

@@ -157,7 +157,8 @@ function copyRootPackage(): string {
 
 async function deno(args: string[], cwd: string | URL): Promise<boolean> {
   // The tests have no use for the token.
-  const command = new Deno.Command(Deno.execPath(), { args, cwd, env: { JSR_TOKEN: "" } });
+  const env = { JSR_TOKEN: "", RELEASE_TESTS: "1" };
+  const command = new Deno.Command(Deno.execPath(), { args, cwd, env });
   return (await command.spawn().status).success;
 }
 

@@ -5,7 +5,7 @@ import type { Job } from "../../gate/jobs.ts";
 import { CHECKOUT } from "../../support/harness/checkout.ts";
 import { run, runOrThrow } from "../../../tools/run.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
-import { needs } from "../../support/needs.ts";
+import { BEFORE_RELEASE, needs } from "../../support/needs.ts";
 import { historyOf } from "../release.ts";
 import { oldTestJobs } from "./jobs.ts";
 import { LAST_RELEASES, unpackLastReleases } from "./releases.ts";
@@ -77,19 +77,22 @@ test("old tests judge the product that they are given", async (t) => {
   });
 });
 
-test("a release with the layout of the working tree runs its tests", async () => {
-  using directory = new TemporaryDirectory();
-  const product = readCheckout(CHECKOUT);
-  const link = `${directory.path}/next`;
-  Deno.symlinkSync(CHECKOUT, link);
-  const borrowed = new Set(borrowedModulesOf(product.tree));
-  const tests = selectTests(product.tree, borrowed);
-  const { args, cwd, env = {} } = oldTestJobs(
-    { ...product, directory: link, commit: "next", borrowed, tests },
-    { product, plan: ({ path }) => path === "tests/server/documents_test.ts" ? "quick" : "none" },
-  ).tests[0]!;
-  await runOrThrow(Deno.execPath(), args, { cwd: cwd!, env });
-});
+needs(BEFORE_RELEASE).test(
+  "a release with the layout of the working tree runs its tests",
+  async () => {
+    using directory = new TemporaryDirectory();
+    const product = readCheckout(CHECKOUT);
+    const link = `${directory.path}/next`;
+    Deno.symlinkSync(CHECKOUT, link);
+    const borrowed = new Set(borrowedModulesOf(product.tree));
+    const tests = selectTests(product.tree, borrowed);
+    const { args, cwd, env = {} } = oldTestJobs(
+      { ...product, directory: link, commit: "next", borrowed, tests },
+      { product, plan: ({ path }) => path === "tests/server/documents_test.ts" ? "quick" : "none" },
+    ).tests[0]!;
+    await runOrThrow(Deno.execPath(), args, { cwd: cwd!, env });
+  },
+);
 
 /** Runs a job that must fail, and returns its output. */
 async function failureOf(job: Job, variables: Job["env"] = {}): Promise<string> {

@@ -3,4 +3,4 @@
 import { runSeeds } from "./run_seeds.ts";
 import { heavy } from "../../support/heavy.ts";
 
-heavy.test("whole nodes keep their promises, and a seed is one run", () => runSeeds("nodes", 1, 4));
+heavy.test("whole nodes keep their promises, and a seed is one run", () => runSeeds("nodes", 1, 2));

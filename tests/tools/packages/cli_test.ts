@@ -14,7 +14,7 @@ import { runOrThrow } from "../../../tools/run.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { copyCheckout } from "../../../tools/release/copy.ts";
-import { needs, slow } from "../../support/needs.ts";
+import { BEFORE_RELEASE, needs } from "../../support/needs.ts";
 
 const ROOT = new URL("../../../", import.meta.url);
 
@@ -87,7 +87,7 @@ needs("sh", "tar").test(
   },
 );
 
-needs("sh", "tar").test("the builds of a release take @std from JSR", async () => {
+needs("sh", "tar", BEFORE_RELEASE).test("the builds of a release take @std from JSR", async () => {
   await using jsr = new LocalJsr();
   using copy = new TemporaryDirectory();
   copyCheckout(copy.path, { hasHistory: false });
@@ -125,7 +125,7 @@ needs("sh").test(
   },
 );
 
-slow.test("the bundle without its indentation is the same program", async () => {
+needs(BEFORE_RELEASE).test("the bundle without its indentation is the same program", async () => {
   using files = new TemporaryDirectory();
   const script = (await bundler.bundle(["cli/main.ts"])).scripts["main.js"]!;
   const minified = async (text: string) => {

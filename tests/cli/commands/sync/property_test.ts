@@ -15,7 +15,7 @@ import { Streams } from "../../../../cli/terminal/streams.ts";
 import { Failure } from "../../../../sim/nodes/clients/store_client.ts";
 import type { Job } from "../../../../sim/nodes/operator/operator.ts";
 import { withThreeNodes } from "../../../sim/nodes/three_nodes.ts";
-import { slow } from "../../../support/needs.ts";
+import { BEFORE_RELEASE, needs } from "../../../support/needs.ts";
 import { FakeSurroundings } from "../../fake_surroundings.ts";
 import { heavy } from "../../../support/heavy.ts";
 
@@ -190,12 +190,15 @@ heavy.test("a sync that succeeds in a race has made the prefix equal to its sour
   assert((await endsOf(1)).includes("ok"));
 });
 
-slow.test("that holds for many seeds, in which syncs end in every way", async (t) => {
-  const ends: string[] = [];
-  for (let seed = 2; seed <= 12; seed++) {
-    await t.step(`seed ${seed}`, async () => void ends.push(...await endsOf(seed)));
-  }
-  for (const end of ["ok", "precondition_failed", "incomplete", "interrupted"]) {
-    assertGreater(ends.filter((each) => each === end).length, 0, end);
-  }
-});
+needs(BEFORE_RELEASE).test(
+  "that holds for many seeds, in which syncs end in every way",
+  async (t) => {
+    const ends: string[] = [];
+    for (let seed = 2; seed <= 12; seed++) {
+      await t.step(`seed ${seed}`, async () => void ends.push(...await endsOf(seed)));
+    }
+    for (const end of ["ok", "precondition_failed", "incomplete", "interrupted"]) {
+      assertGreater(ends.filter((each) => each === end).length, 0, end);
+    }
+  },
+);

@@ -7,7 +7,7 @@ import { parseArgs } from "@std/cli/parse-args";
 import { Draw } from "../../../../sim/nodes/workloads/draw.ts";
 import { ALL_KEYS } from "../../../support/etcd/client.ts";
 import { ETCD } from "../../../support/etcd/servers.ts";
-import { needs } from "../../../support/needs.ts";
+import { BEFORE_RELEASE, needs } from "../../../support/needs.ts";
 import { Pair, TRANSPORTS } from "./pair.ts";
 import { RandomCalls } from "./random_calls.ts";
 import { Watch } from "./watches.ts";
@@ -28,7 +28,7 @@ const OUTCOMES = [
 ];
 
 for (const [index, transport] of TRANSPORTS.entries()) {
-  needs(ETCD).test(
+  needs(ETCD, ...index === 0 ? [] : [BEFORE_RELEASE]).test(
     `random calls over ${transport} get etcd's responses (seed ${seed})`,
     async () => {
       await using pair = await Pair.start(transport);

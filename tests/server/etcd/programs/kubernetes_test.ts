@@ -4,7 +4,7 @@ import { assert, assertEquals } from "@std/assert";
 import { until } from "../../../support/harness/until.ts";
 import { raftkv } from "../../../cli/fake_surroundings.ts";
 import { ETCD, Servers } from "../../../support/etcd/servers.ts";
-import { needs } from "../../../support/needs.ts";
+import { BEFORE_RELEASE, needs } from "../../../support/needs.ts";
 import { Kubernetes, PATIENCE, PROGRAMS, requireRole } from "./kubernetes.ts";
 import { answerOf, runLoad } from "./kubernetes_load.ts";
 
@@ -78,7 +78,8 @@ const STEPS: Record<string, (kubernetes: Kubernetes, servers: Servers) => Promis
 };
 
 for (const hasCache of [true, false]) {
-  needs(...PROGRAMS).test(`Kubernetes runs with --watch-cache=${hasCache}`, async (t) => {
+  const { test } = needs(...PROGRAMS, ...hasCache ? [] : [BEFORE_RELEASE]);
+  test(`Kubernetes runs with --watch-cache=${hasCache}`, async (t) => {
     await using servers = await Servers.start({ hasTls: true, isSteady: true });
     await requireRole(servers);
     await using kubernetes = new Kubernetes(servers, [
