@@ -176,11 +176,15 @@ async function checkRequests(
   const first = { leader: site.leader!, term: store.term, elections: store.elections };
   const isAmongEquals = core.includes(first.leader) && plan.faults.includes("equal-disks");
   // Each member may lead once, and then step down in favour of one with a faster disk.
-  const newTermsMax = members.size;
+  let newTermsMax = members.size;
   slowness.begin();
   for (;;) {
     const { leader, store: { term } } = site;
-    if (leader && slowness.machinesWith("bad-link").includes(leader)) leader.kill();
+    if (leader && slowness.machinesWith("bad-link").includes(leader)) {
+      leader.kill();
+      // The run causes this election, and not the slowness.
+      newTermsMax++;
+    }
     const outcomes = await Promise.all([
       sendRequests(operator, { machines: core, durationMs: ROUND_MS }),
       programs.write(ROUND_MS),
