@@ -21,9 +21,11 @@ for (const [simulator, seeds] of SEEDS) {
   });
 }
 
-// A founder loses its directory after it has voted, but before any log names that directory. Its peers
-// then cannot tell it from a founder that starts late, and link with it.
-needs({ whyMissing: "known failure of I36: deno task sim --nodes --seed 7620070" }).test(
-  "no member links with a founder that lost its directory just after the first election",
-  async () => void await checkSeed("nodes", 7620070),
-);
+// A founder loses its directory before the log of some peer names that directory. The peer takes it for a
+// founder that starts late, and links with it.
+for (const seed of [7620070, 9200155]) {
+  needs({ whyMissing: `known failure of I36: deno task sim --nodes --seed ${seed}` }).test(
+    `no member links with an emptied founder in seed ${seed}`,
+    async () => void await checkSeed("nodes", seed),
+  );
+}
