@@ -308,7 +308,9 @@ Deno.test("probes and renewals overtake the requests that wait on their HTTP/2 c
   const slow = Array.from({ length: 200 }, () => get("/slow"));
   await until("all handlers to be taken", () => port.seen.paths.length === 128);
   const urgent = URGENT_PATHS.flatMap((path) => Array<string>(20).fill(path));
-  assertEquals(await Promise.all(urgent.map(get)), urgent);
+  const responses = Promise.all(urgent.map(get));
+  await until("an urgent request to begin", () => port.seen.paths.length > 128);
+  assertEquals(await responses, urgent);
   assertEquals(port.seen.paths.length, 128 + urgent.length);
   port.release();
   await Promise.all(slow);

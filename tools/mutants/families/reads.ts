@@ -21,7 +21,7 @@ export const READS: readonly Mutant[] = [
     file: "core/raft/leader.ts",
     anchor: "      if (!role.reads.hasWaiting || !hasCommittedInTerm(state)) return;",
     replacement: "      if (!role.reads.hasWaiting) return;",
-    killer: { harness: "sim", seeds: 100, rules: ["I24", "I23"] },
+    killer: { harness: "sim", seeds: 100, rules: ["I24", "I23", "I57"] },
   },
   {
     row: "L3",
