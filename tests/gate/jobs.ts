@@ -75,15 +75,15 @@ export function testJobs(tree: Tree, { test, ok, system }: Selection): Job[] {
  * tests run, each file that declares some is a job of its own, and so has a time of its own.
  */
 export function batchesOf(
-  files: Tree,
+  tree: Tree,
   { system, filesPerJob = FILES_PER_JOB }: {
     readonly system: boolean;
     readonly filesPerJob?: number;
   },
 ): Batch[] {
   const groups = Map.groupBy(
-    [...files.keys()].sort(),
-    (path) => system && files.get(path)!.includes(NEEDS) ? path : path.split("/", 2).join("/"),
+    [...tree.keys()].sort(),
+    (path) => system && tree.get(path)!.includes(NEEDS) ? path : path.split("/", 2).join("/"),
   );
   return [...groups].flatMap(([name, all]) => {
     const parts = Map.groupBy(all, (_, index) => index % Math.ceil(all.length / filesPerJob));

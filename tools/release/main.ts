@@ -156,7 +156,7 @@ function copyRootPackage(): string {
 }
 
 async function deno(args: string[], cwd: string | URL): Promise<boolean> {
-  // The tests have no use for the token.
+  // The tests have no use for the token. A release also runs those that are too long for the gate.
   const env = { JSR_TOKEN: "", RELEASE_TESTS: "1" };
   const command = new Deno.Command(Deno.execPath(), { args, cwd, env });
   return (await command.spawn().status).success;

@@ -26,7 +26,7 @@
 // - Unless the leader is in a core of equal disks, the term may rise once for each member. Each
 //   leader may step down in favour of a member with a faster disk.
 // - Nothing is promised while the leader's link is slower than the limits, so the run kills such a
-//   leader.
+//   leader. The term may rise once more for each kill.
 //
 // The usual workloads check safety meanwhile, at all nodes.
 
