@@ -150,7 +150,12 @@ export class PeerLink {
 
   /** Whether the peer may connect with this data directory. */
   accepts(incarnation: string | null): boolean {
-    return !isOtherDirectory(this.#peer.incarnation, incarnation);
+    return !isOtherDirectory(this.#knownIncarnation, incarnation);
+  }
+
+  /** Until the log names the peer's directory, that of the last link counts: it may have voted. */
+  get #knownIncarnation(): string | null {
+    return this.#peer.incarnation ?? this.#incarnation;
   }
 
   /** Dials the peer, if it is for this node to dial. */
@@ -291,7 +296,7 @@ export class PeerLink {
   }
 
   #startHandshake(): void {
-    const expected = { id: this.#id, incarnation: this.#peer.incarnation ?? null };
+    const expected = { id: this.#id, incarnation: this.#knownIncarnation };
     this.#handshake = dialHandshake(this.#context.self, expected, {
       send: (bytes) => this.#socket?.send(bytes),
       onEnd: (result) => this.#onHandshakeEnd(result),

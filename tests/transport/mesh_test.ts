@@ -70,6 +70,30 @@ Deno.test("a peer with another data directory is refused by dialer and acceptor"
   }
 });
 
+// [M-10]
+Deno.test("a node keeps to the directory that it has met, until it is told of another", async () => {
+  const [first, second] = ["1a".repeat(16), "2b".repeat(16)];
+  for (const [wiped, other] of [[A, B], [B, A]] as const) {
+    const net = new VirtualNet();
+    const witness = net.start(other);
+    witness.mesh.setPeers([memberOf(wiped)]);
+    const getsLink = async (incarnation: string) => {
+      const { mesh } = net.start(wiped, { incarnation });
+      mesh.setPeers([memberOf(other)]);
+      await net.timers.advance(10_000);
+      const isUp = witness.mesh.isUp(wiped);
+      await Promise.all([mesh.close(), net.timers.advance(MESH_LIMITS.closeMsMax)]);
+      return isUp;
+    };
+    assertEquals(await getsLink(first), true);
+    assertEquals(await getsLink(second), false);
+    assertEquals(await getsLink(first), true);
+    witness.mesh.setPeers([{ ...memberOf(wiped), incarnation: second }]);
+    assertEquals(await getsLink(second), true);
+    await closeAll(net, witness);
+  }
+});
+
 Deno.test("a link ends when its peer turns out to have another data directory", async () => {
   const net = new VirtualNet();
   const a = net.start(A);

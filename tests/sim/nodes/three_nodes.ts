@@ -9,10 +9,23 @@ import { World } from "../../../sim/nodes/world/world.ts";
 
 const SETTLE_MS = 3_000;
 
+type Script = (site: VirtualCluster, storm: Storm) => Promise<void>;
+type Changes = Partial<Plan> & { readonly seed?: number };
+
 /** Runs a script once two members have joined the first. No promise may break meanwhile. */
-export async function withThreeNodes(
-  script: (site: VirtualCluster, storm: Storm) => Promise<void>,
-  { seed = 1, ...changes }: Partial<Plan> & { readonly seed?: number } = {},
+export function withThreeNodes(script: Script, changes: Changes = {}): Promise<void> {
+  return withMachines(async (site, storm) => {
+    await storm.setUp();
+    await site.world.until(() => site.isSetUp);
+    await site.world.sleep(SETTLE_MS);
+    await script(site, storm);
+  }, changes);
+}
+
+/** Runs a script that starts the founders itself. No promise may break meanwhile. */
+export async function withMachines(
+  script: Script,
+  { seed = 1, ...changes }: Changes,
 ): Promise<void> {
   const world = new World(seed);
   const plan = { ...planOf(1), founders: 1, joiners: 2, heals: true, versionMax: null };
@@ -25,11 +38,6 @@ export async function withThreeNodes(
     ...changes,
   });
   const storm = new Storm(site, []);
-  await world.run(async () => {
-    await storm.setUp();
-    await world.until(() => site.isSetUp);
-    await world.sleep(SETTLE_MS);
-    await script(site, storm);
-  });
+  await world.run(() => script(site, storm));
   assertEquals(world.violation, null);
 }

@@ -1,0 +1,37 @@
+// A founder loses its directory while the log of another founder is still empty.
+
+import { assertEquals, assertFalse } from "@std/assert";
+import { SERVING_MS_MAX } from "../../../sim/nodes/checks/serving.ts";
+import { loseData } from "../../../sim/nodes/operator/repair.ts";
+import type { Machine } from "../../../sim/nodes/site/machine.ts";
+import { heavy } from "../../support/heavy.ts";
+import { withMachines } from "./three_nodes.ts";
+
+// [M-10]
+heavy.test("a member without entries elects no leader with an emptied founder that it has met", () =>
+  withMachines((site, storm) =>
+    storm.finish("emptied founder", async (job) => {
+      const { world, network } = site;
+      const { operator } = job;
+      const [keeper, emptied, behind] = [...site.members] as [Machine, Machine, Machine];
+      const isolate = ({ address }: Machine) => {
+        network.cuts.clear();
+        network.cuts.add((...ends) => ends.includes(address));
+      };
+      for (const machine of site.members) machine.start();
+      await job.until("the links", () => behind.run?.peers.size === 2);
+      isolate(behind);
+      await job.retry("a write", () => operator.command((kv) => kv.put("key", "acknowledged")));
+      await job.until("the end of the links", () => behind.run!.peers.size === 0);
+
+      isolate(keeper);
+      loseData(job, emptied);
+      emptied.hasOldSettings = true;
+      emptied.start();
+      assertFalse(await world.until(() => !!behind.run!.status!.leaderId, SERVING_MS_MAX));
+
+      network.cuts.clear();
+      await job.until("the exit of the emptied founder", () => emptied.hasFailed);
+      const entry = await job.retry("a read", () => operator.command((kv) => kv.get("key")));
+      assertEquals(entry?.value, "acknowledged");
+    }), { founders: 3, joiners: 0, heals: false }));
