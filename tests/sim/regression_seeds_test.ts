@@ -2,7 +2,7 @@
 // the cause also needs a test of its own. `deno task sim` runs new seeds.
 
 import type { SimulatorName } from "../../tools/sim/simulators.ts";
-import { needs, slow } from "../support/needs.ts";
+import { slow } from "../support/needs.ts";
 import { checkSeed } from "./nodes/run_seeds.ts";
 
 // deno-fmt-ignore
@@ -11,7 +11,7 @@ const SEEDS: readonly (readonly [SimulatorName, readonly number[]])[] = [
     58, 621, 736, 1293, 4665, 7730, 8231, 8485, 8711, 15566, 15618, 16306, 20051, 22267, 24281,
     30343, 103392, 900064, 900163,
   ]],
-  ["nodes", [951, 50574]],
+  ["nodes", [951, 50574, 7620070, 9200155]],
   ["liveness", [8700002, 8700004, 9100220, 9200081]],
 ];
 
@@ -19,13 +19,4 @@ for (const [simulator, seeds] of SEEDS) {
   slow.test(`the regression seeds of the simulator "${simulator}" break no invariant`, async () => {
     for (const seed of seeds) await checkSeed(simulator, seed);
   });
-}
-
-// A founder loses its directory before the log of some peer names that directory. The peer takes it for a
-// founder that starts late, and links with it.
-for (const seed of [7620070, 9200155]) {
-  needs({ whyMissing: `known failure of I36: deno task sim --nodes --seed ${seed}` }).test(
-    `no member links with an emptied founder in seed ${seed}`,
-    async () => void await checkSeed("nodes", seed),
-  );
 }

@@ -14,6 +14,7 @@
 // that storage keeps what it has reported as durable (I31 to I35).
 
 import { decodeMessage, encodeMessage } from "@raftkv/core/codec";
+import { isOtherDirectory } from "@raftkv/core/identity/internal";
 import {
   type BatchId,
   type Configuration,
@@ -66,6 +67,8 @@ export class ObservedNode implements ObservableNode {
    * for the disk. This counts them down. A message that takes it below zero has waited.
    */
   #immediateCount = 0;
+  /** The peers with which this process has had a link. */
+  readonly #met = new Set<NodeId>();
 
   constructor(
     { world, begun, store }: {
@@ -140,6 +143,7 @@ export class ObservedNode implements ObservableNode {
     const step = replica.step.bind(replica);
     replica.step = (now, input) => {
       this.clock.monotonicMs = now.monotonicMs;
+      if (input.kind === "peer_up") this.#onPeerUp(input.peer, input.incarnation!);
       this.#check((rules) => {
         if (input.kind !== "message") return rules.onTold(this, input);
         const { from, message } = input;
@@ -158,6 +162,22 @@ export class ObservedNode implements ObservableNode {
       });
       return ready;
     };
+  }
+
+  /**
+   * Notes a breach if a founder has lost its directory before this node could know it. No node can
+   * tell such a founder from one that starts late (docs/guarantees.md#assumptions).
+   */
+  #onPeerUp(peer: NodeId, incarnation: string): void {
+    if (this.#met.has(peer)) return;
+    this.#met.add(peer);
+    if (this.#allRules === null || this.#ledger.wasDamaged) return;
+    const { voters, members } = this.#parts.replica.configuration;
+    const isRecorded = members.some((each) => each.id === peer && each.incarnation !== undefined);
+    if (isRecorded || !voters.includes(peer) || !voters.includes(this.id)) return;
+    if (!isOtherDirectory(this.#store.history.incarnationOf(peer), incarnation)) return;
+    this.#world.note(`${this.id} takes the emptied ${peer} for a founder that starts late`);
+    this.#store.onTakenForLate(incarnation);
   }
 
   #followStateMachine(): void {

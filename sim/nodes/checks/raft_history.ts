@@ -46,6 +46,11 @@ export class RaftHistory {
     });
   }
 
+  /** Returns the id of the directory with which a node has run in the store, if it has. */
+  incarnationOf(id: NodeId): string | undefined {
+    return this.#nodes.find((node) => node.id === id)?.incarnation;
+  }
+
   /**
    * Returns the same array for all equal messages of a sender. The checker of I44 compares arrays
    * by identity, but sockets copy them.

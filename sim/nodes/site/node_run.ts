@@ -36,6 +36,8 @@ export class NodeRun {
   node: StoreNode | null = null;
   /** The node's status after the last event; null while it starts. */
   status: NodeStatus | null = null;
+  /** The id of the node's data directory; null while it starts. */
+  incarnation: string | null = null;
   /** The last reason that the node has reported for waiting to join or to be promoted. */
   waitsFor: string | null = null;
   /** The peers to which the node has an open link. */

@@ -58,6 +58,8 @@ export class Store {
   hasTermBegunTwice = false;
   /** The member ids that a node of this store has already used. */
   readonly #claimed = new Set<NodeId>();
+  /** The new directories of emptied founders that a member has taken for late ones. */
+  readonly #lateFounders = new Set<string | null>();
   readonly #world: World;
   readonly #leaders = new Map<number, { readonly id: NodeId; readonly run: unknown }>();
 
@@ -84,6 +86,18 @@ export class Store {
       if (!learners.includes(id)) return !this.#claimed.has(id);
       return member.url === url && (member.incarnation === undefined || !this.#claimed.has(id));
     });
+  }
+
+  /** Whether the members have taken an emptied founder for a late one, and recorded its directory. */
+  hasAdopted(incarnation: string | null): boolean {
+    return this.#lateFounders.has(incarnation) &&
+      this.configurations.committed.members.some((member) => member.incarnation === incarnation);
+  }
+
+  /** Records the breach in which a member takes an emptied founder for one that starts late. */
+  onTakenForLate(incarnation: string): void {
+    this.isBreached = true;
+    this.#lateFounders.add(incarnation);
   }
 
   /**

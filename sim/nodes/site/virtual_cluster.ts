@@ -270,6 +270,7 @@ export class VirtualCluster {
       machine.isStray = true;
       this.world.note(`${machine.name} is a stray`);
     }
+    machine.run!.incarnation = parts.incarnation ?? null;
     const ledger = machine.past.ledger ??= new DiskLedger(this.world, {
       name: machine.name,
       files: new StoredFiles(machine.drive.files, DATA),
@@ -311,6 +312,7 @@ export class VirtualCluster {
       machine.nodeId = status.id;
       machine.configuration = membership.configuration;
       machine.past.observe(run);
+      if (machine.isStray && this.store.hasAdopted(run.incarnation)) machine.isStray = false;
       if (machine.isStray) this.#strays.add(run);
       else this.store.observe(status, membership, run);
     }
