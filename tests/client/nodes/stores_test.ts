@@ -91,8 +91,9 @@ for (const transport of ["HTTP", "WebSocket"] as const) {
     await using stores = await twoStores(transport);
     await using kv = connect(stores.options);
     await kv.put("x", "old");
-    // This session has the same id, and has used the next sequence number.
+    // This session has the same id, and has used the next sequence number for the same write.
     await stores.second.put("x", 1);
+    await stores.second.put("x", "new");
     await stores.second.put("x", 2);
     await stores.leadToSecond(A, B);
     await kv.put("x", "new");
