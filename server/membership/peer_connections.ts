@@ -109,7 +109,7 @@ export class PeerConnections {
 
   #choosePeers(): void {
     const { id, peers } = this.#options.replica;
-    const wanted = [...peers];
+    const wanted = peers.map((peer) => this.#withDirectory(peer));
     for (const other of [...this.#admitted, ...this.#knownMembers]) {
       if (other.id !== id && !wanted.some((peer) => peer.id === other.id)) wanted.push(other);
     }
@@ -121,6 +121,15 @@ export class PeerConnections {
     for (const { id: peer } of removed) this.#dropLater(peer);
     this.#peers = [...wanted, ...removed];
     this.#connect();
+  }
+
+  /**
+   * Gives a peer the directory with which it was admitted, if the log names none. A majority may have
+   * accepted an emptied founder whose old directory only this process has met.
+   */
+  #withDirectory(peer: Member): Member {
+    const { incarnation } = this.#admitted.find(({ id }) => id === peer.id) ?? {};
+    return incarnation === undefined ? peer : { incarnation, ...peer };
   }
 
   #connect(): void {

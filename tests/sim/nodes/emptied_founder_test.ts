@@ -1,6 +1,6 @@
 // A founder loses its directory while the log of another founder is still empty.
 
-import { assertEquals, assertFalse } from "@std/assert";
+import { assert, assertEquals, assertFalse } from "@std/assert";
 import { SERVING_MS_MAX } from "../../../sim/nodes/checks/serving.ts";
 import { loseData } from "../../../sim/nodes/operator/repair.ts";
 import type { Machine } from "../../../sim/nodes/site/machine.ts";
@@ -34,4 +34,29 @@ heavy.test("a member without entries elects no leader with an emptied founder th
       await job.until("the exit of the emptied founder", () => emptied.hasFailed);
       const entry = await job.retry("a read", () => operator.command((kv) => kv.get("key")));
       assertEquals(entry?.value, "acknowledged");
+    }), { founders: 3, joiners: 0, heals: false }));
+
+heavy.test("a member follows an emptied founder that a majority has elected", () =>
+  withMachines((site, storm) =>
+    storm.finish("emptied founder", async (job) => {
+      const { world, network } = site;
+      const [witness, emptied, late] = [...site.members] as [Machine, Machine, Machine];
+      witness.start();
+      emptied.start();
+      await job.until("the link", () => witness.run?.peers.size === 1);
+      loseData(job, emptied);
+      emptied.start();
+      const lines: string[] = [];
+      world.trace.onLine = (line) => lines.push(line);
+      await world.sleep(SERVING_MS_MAX);
+      assert(lines.some((line) => line.includes("other_incarnation")));
+      assertEquals(lines.filter((line) => line.includes("peer_up")), []);
+
+      network.cuts.add((...ends) => ends.includes(witness.address));
+      late.start();
+      await job.ready(late);
+      await job.retry("the transfer", () => job.operator.command((kv) => kv.moveLeader("n2")));
+      network.cuts.clear();
+      await job.ready(witness);
+      assertEquals(witness.run!.status!.leaderId, "n2");
     }), { founders: 3, joiners: 0, heals: false }));
