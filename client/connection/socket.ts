@@ -37,6 +37,8 @@ export interface Listener {
   (message: SocketMessage | null): void;
   /** Called if its node has no leader, and another socket has found a node that has one. */
   onStranded?: (() => void) | undefined;
+  /** The time at which its request was sent. */
+  sentMs?: number;
 }
 
 const PROTOCOL = "raftkv.v1";
@@ -131,6 +133,13 @@ export class Socket {
   /** The time for which the node of an open socket has had no leader; 0 if it has one. */
   get leaderlessMs(): number {
     return this.#from.leaderId === null ? this.#timers.nowMs() - this.#ledMs : 0;
+  }
+
+  /** Whether its node has no leader, and has let a request wait for long. */
+  get isStuck(): boolean {
+    if (this.#from.leaderId !== null) return false;
+    const [oldest] = this.#listeners.values();
+    return this.#timers.nowMs() - (oldest?.sentMs ?? Infinity) >= SLOW_MS;
   }
 
   /** Whether it is retired or closed. */

@@ -40,6 +40,20 @@ Deno.test("a waiting write and a watch leave a frozen node, although the next di
   assertEquals(network.watched, ["n1", "n3"]);
 });
 
+Deno.test("the read of a lock's renewal leaves a hung disk in time, although dials go there too", async () => {
+  const network = Object.assign(new FakeNetwork(), { keepsSockets: true });
+  const { time, cluster, routes } = network;
+  cluster.leader = "n2";
+  const webSocket = () => network.openSocket(`${cluster.urls[network.sockets < 5 ? 0 : 1]}/`);
+  await using kv = network.connect("WebSocket", { endpoints: [BALANCER], webSocket });
+  await time.run(kv.put("a", 0));
+  routes[0]!.responseMs = Infinity;
+  time.after(5_000, () => network.cutOff(routes[0]!));
+  // A lock of 10 s has this time left when it is renewed.
+  await time.run(kv.get("a", { timeoutMs: 6_666 }));
+  assertEquals([cluster.arrivals.at(-1)?.node.id, network.sockets], ["n2", 6]);
+});
+
 Deno.test("a client that only watches leaves a node that is cut off, or frozen", async () => {
   for (const [fault, limitMs] of [["cutOff", 2_000], ["silence", 16_000]] as const) {
     await using site = await behindProxy();
