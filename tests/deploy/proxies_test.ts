@@ -3,6 +3,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import type { ConnectOptions, Kv } from "@raftkv/client";
 import { IDS, InProcessCluster } from "../support/harness/in_process_cluster.ts";
+import { ask } from "./ask.ts";
 import { Program } from "../support/harness/program.ts";
 import { until } from "../support/harness/until.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";
@@ -96,6 +97,19 @@ async function writeWithoutNode(front: Front): Promise<void> {
   assertEquals((await kv.get("count"))?.value, 6);
 }
 
+/** nginx has no health check, so it avoids a node for a fixed time after a failed request. */
+async function writeAfterRestarts(front: Front): Promise<void> {
+  const { site, url } = front;
+  await Promise.all([site.stop("n1"), site.stop("n3")]);
+  for (const _id of IDS) {
+    assertEquals((await ask(`${url}/livez`, { ca: site.read("ca.crt") })).status, 502);
+  }
+  await site.startMembers(IDS);
+  await clientOf(site, "n1").put("restarted", 1);
+  // A lease of 10 s has this time left when it is renewed.
+  await connect(front, { timeoutMs: 6_666 }).put("restarted", 2);
+}
+
 for (const [name, { program, path, start }] of Object.entries(PROXIES)) {
   needs(program).test(`everything works behind ${name}`, async (t) => {
     await using site = new InProcessCluster(withTls());
@@ -112,5 +126,6 @@ for (const [name, { program, path, start }] of Object.entries(PROXIES)) {
     await t.step("Deno.openKv", () => useDenoKv(front));
     await needs("chromium").step(t, "the dashboard", () => useDashboard(front));
     await t.step("writes while a node is down", () => writeWithoutNode(front));
+    if (program === "nginx") await t.step("writes after restarts", () => writeAfterRestarts(front));
   });
 }
