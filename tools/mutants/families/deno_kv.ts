@@ -6,7 +6,7 @@ const SIMULATOR: Killer = {
   harness: "sim",
   seeds: 2_000,
   plan: ["1 node"],
-  rules: ["I20", "I23", "I24", "I26", "I27", "I28", "I30", "I52"],
+  rules: ["I20", "I23", "I24", "I26", "I27", "I28", "I30", "I51", "I52"],
 };
 
 /** All of them. */
