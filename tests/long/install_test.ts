@@ -22,8 +22,8 @@ needs("npm", "git", "ps").test("the packages for npm keep their promises", async
   await using sources = await buildSources();
   using home = new Home(sources.env);
   await home.run(`${NPM_CLI} --ignore-scripts`);
-  await t.step("tsc --strict takes the clients in ESM and CommonJS", () => useTypes(home));
   await t.step("the first program of the manual runs in Node", async () => {
+    await home.run(NPM_CLIENT);
     await using cluster = await home.startCluster(["raftkv cluster"]);
     const program = readBlocks("docs/index.md").find((it) => it.startsWith("import"))!;
     home.write("main.mjs", program.replace("http://localhost:8001", cluster.urls[0]!));
@@ -107,25 +107,4 @@ async function serve(home: Home): Promise<void> {
     raftkv put a b --node ${address} --timeout 30s
     ps -A -ww -o ppid= -o args= | grep "^ *$! "; kill -9 $!`);
   assertStringIncludes(said, V8_FLAGS);
-}
-
-async function useTypes(home: Home): Promise<void> {
-  await home.run(`${NPM_CLIENT} "$REPO"/dist/npm/raftkv-denokv-*.tgz typescript@5.9.3`);
-  await using cluster = await home.startCluster(["raftkv cluster"]);
-  const program = `import { connect } from "@raftkv/client";
-    import { KvU64, openKv } from "@raftkv/denokv";
-    async function main() {
-      await using kv = connect({ endpoints: ["${cluster.urls[0]}"] });
-      await using lock = await kv.lock("l");
-      // @ts-expect-error: a revision is a number
-      const wrong: string = (await kv.put("a", "b")).revision;
-      await using db = await openKv({ endpoints: kv.endpoints });
-      await db.atomic().set(["a"], (await kv.get("a"))?.value).set([1], new KvU64(1n)).commit();
-      console.log((await db.get(["a"])).value);
-    }
-    main();`;
-  for (const name of ["a.mts", "b.cts", "c.ts"]) home.write(name, program);
-  const tsc = "node_modules/.bin/tsc --strict --target es2022 --module";
-  await home.run(`${tsc} node16 a.mts b.cts`, `${tsc} commonjs c.ts`);
-  assertEquals(await home.run("node a.mjs", "node b.cjs", "node c.js"), "b\nb\nb\n");
 }

@@ -2,11 +2,15 @@
 
 import { walkSync } from "@std/fs/walk";
 import { dirname, join, relative } from "node:path";
+import { fileURLToPath } from "node:url";
 import { ROOT, scratchDirectory, step } from "../build_step.ts";
 
 const REFERENCES = `/// <reference lib="es2022" />
 /// <reference lib="esnext.disposable" />
 `;
+
+/** The specifier of one of our packages, unless it stands in an example of a doc comment. */
+const OWN_SPECIFIER = /(?<=")(?<!^ *\* .*)@raftkv\/[^"]+/gm;
 
 /** Writes the files of `@raftkv/client`, and returns its own fields of `package.json`. */
 export async function buildClient(folder: string): Promise<object> {
@@ -48,10 +52,11 @@ async function writeTypes(member: string, types: string): Promise<void> {
   for (const { path } of walkSync(scratch, { includeDirs: false, includeSymlinks: false })) {
     if (!path.endsWith(".d.ts")) continue;
     const target = join(types, member, relative(join(scratch, "package"), path));
-    const up = relative(dirname(target), types).replaceAll("\\", "/");
-    // Examples in doc comments keep the names of the packages.
-    const text = Deno.readTextFileSync(path)
-      .replaceAll(/(?<!^ *\* .*)"@raftkv\/(client|core\/api)"/gm, `"${up}/$1/mod.js"`);
+    const text = Deno.readTextFileSync(path).replaceAll(OWN_SPECIFIER, (specifier) => {
+      const source = relative(ROOT, fileURLToPath(import.meta.resolve(specifier)));
+      const up = relative(dirname(target), types);
+      return join(up, source).replaceAll("\\", "/").replace(/\.ts$/, ".js");
+    });
     Deno.mkdirSync(dirname(target), { recursive: true });
     Deno.writeTextFileSync(target, text);
   }
