@@ -37,7 +37,7 @@ export interface Listener {
   (message: SocketMessage | null): void;
   /** Called if its node has no leader, and another socket has found a node that has one. */
   onStranded?: (() => void) | undefined;
-  /** The time at which its request was sent. */
+  /** The time at which the socket has taken its request. */
   sentMs?: number;
 }
 
@@ -192,8 +192,12 @@ export class Socket {
       listener?.(null);
       return id;
     }
-    if (listener !== undefined) this.#listeners.set(id, listener);
-    this.#owedMs ??= this.#timers.nowMs();
+    const nowMs = this.#timers.nowMs();
+    if (listener !== undefined) {
+      listener.sentMs = nowMs;
+      this.#listeners.set(id, listener);
+    }
+    this.#owedMs ??= nowMs;
     this.#outgoing.push(text);
     // Requests of the same turn of the event loop share a frame. Fake timers would hold `queueMicrotask`.
     if (this.#outgoing.length === 1) void Promise.resolve().then(() => this.#flush());

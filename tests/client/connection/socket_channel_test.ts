@@ -54,6 +54,18 @@ Deno.test("the read of a lock's renewal leaves a hung disk in time, although dia
   assertEquals([cluster.arrivals.at(-1)?.node.id, network.sockets], ["n2", 6]);
 });
 
+Deno.test("a watch that waits to open does not keep a read at a hung disk", async () => {
+  await using site = await behindProxy();
+  const { network, time, cluster, route, kv } = site;
+  route.responseMs = route.watchMs = Infinity;
+  void Array.fromAsync(kv.watch());
+  await time.pass(10);
+  time.after(2_000, () => network.cutOff(route));
+  // Without a request that has waited, the client gives a node one second to find a leader.
+  await time.run(kv.get("a", { timeoutMs: 2_999 }));
+  assertEquals(cluster.arrivals.at(-1)?.node.id, "n2");
+});
+
 Deno.test("a client that only watches leaves a node that is cut off, or frozen", async () => {
   for (const [fault, limitMs] of [["cutOff", 2_000], ["silence", 16_000]] as const) {
     await using site = await behindProxy();

@@ -17,6 +17,8 @@ export interface Route {
   dialMs: number;
   /** The time from a request for the store to its response. Health and pings take none. */
   responseMs: number;
+  /** The time in which a watch opens over a socket. */
+  watchMs: number;
   /** Whether the node lets each such request wait for its timeout, and then says that it has no leader. */
   lacksLeader: boolean;
   /** The treatment of WebSockets by a proxy. */
@@ -60,6 +62,7 @@ export class FakeNetwork {
     this.routes = this.cluster.nodes.map(() => ({
       dialMs: 1,
       responseMs: 1,
+      watchMs: 1,
       lacksLeader: false,
       proxy: "passes",
       dials: [],
@@ -186,7 +189,7 @@ export class FakeNetwork {
       }
       if (op === "cancel") watches.delete(fields.watch);
       if (op === "watch" || op === "ping" || op === "cancel") {
-        await this.#sleep(1, signal);
+        await this.#sleep(op === "watch" ? route.watchMs : 1, signal);
         return say({ id, result: { revision: 1 } });
       }
       const { target, ...init } = httpRequestOf({ op: op as "get", fields });
