@@ -52,7 +52,7 @@ const PREPARATIONS: readonly (readonly [RegExp, (ground: Ground) => Promise<Plac
     await kv.put("config/version", 4);
   }],
   [/mirror\("shop\/"/, async ({ kv }) => void await kv.put("shop/banner.txt", "Welcome")],
-  [/mirror<.*"services\/api\/"/, async ({ kv }) => {
+  [/mirror\b.*"services\/api\/"/, async ({ kv }) => {
     await kv.deleteRange({ prefix: "services/api/" });
     await kv.put("services/api/7", { url: "http://10.0.0.7:8080" });
   }],
