@@ -3,7 +3,6 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import type { ConnectOptions, Kv } from "@raftkv/client";
 import { IDS, InProcessCluster } from "../support/harness/in_process_cluster.ts";
-import { ask } from "./ask.ts";
 import { Program } from "../support/harness/program.ts";
 import { until } from "../support/harness/until.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";
@@ -12,6 +11,7 @@ import { Etcdctl, printed } from "../server/etcd/programs/etcdctl.ts";
 import { clientOf, foundStore, withTls } from "../server/membership/volumes.ts";
 import { ETCDCTL } from "../support/etcd/servers.ts";
 import { needs } from "../support/needs.ts";
+import { ask } from "./ask.ts";
 import { PROXIES, untilServing } from "./proxies.ts";
 
 /** The nodes, and the URL of their proxy. */
