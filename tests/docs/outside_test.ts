@@ -1,13 +1,16 @@
 // The guides and examples in a project that links the clone. tests/long has the other ways to install.
 
 import { Project } from "../support/harness/install/project.ts";
-import { needs } from "../support/needs.ts";
+import { BEFORE_RELEASE, needs } from "../support/needs.ts";
 import { EXAMPLES, SNIPPETS } from "./outside_samples.ts";
 import { packagesOf, useWithDeno } from "./outside_steps.ts";
 
-needs("npm").test("the guides and examples work in a project that links the clone", async (t) => {
-  await using project = new Project();
-  await project.link(packagesOf(SNIPPETS, EXAMPLES));
-  // Each command would check the types of all linked sources again.
-  await useWithDeno(t, { project, flags: "--no-check" });
-});
+needs("npm", BEFORE_RELEASE).test(
+  "the guides and examples work in a project that links the clone",
+  async (t) => {
+    await using project = new Project();
+    await project.link(packagesOf(SNIPPETS, EXAMPLES));
+    // Each command would check the types of all linked sources again.
+    await useWithDeno(t, { project, flags: "--no-check" });
+  },
+);

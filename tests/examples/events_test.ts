@@ -4,7 +4,7 @@ import { assert, assertEquals } from "@std/assert";
 import { PROGRAMS } from "../docs/expected.ts";
 import { CHECKOUT } from "../support/harness/checkout.ts";
 import { until } from "../support/harness/until.ts";
-import { LINUX, needs } from "../support/needs.ts";
+import { BEFORE_RELEASE, LINUX, needs } from "../support/needs.ts";
 import { EventStage } from "./event_stage.ts";
 import { EVENTS, type StoreEvent } from "./events.ts";
 import { ROWS, type Running, SHORT_LIVED, type Source } from "./long_lived.ts";
@@ -18,7 +18,7 @@ Deno.test("every long-lived program of the manual has a row for the events", () 
   assertEquals(ROWS.map(nameOf).sort(), [...new Set([...examples, ...endless])].sort());
 });
 
-needs(LINUX, "python3").test(
+needs(LINUX, "python3", BEFORE_RELEASE).test(
   "the manual's programs outlive every event, and ten services stay listed through an outage",
   async (t) => {
     await using stage = await EventStage.open();

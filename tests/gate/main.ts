@@ -6,6 +6,7 @@ import { RUNTIME_TESTS, whyNoRuntimeTests } from "./runtime_faults.ts";
 import { readTimes, timesFileOf, writeTimes } from "./times.ts";
 import { CHECKOUT } from "../support/harness/checkout.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { BEFORE_RELEASE } from "../support/needs.ts";
 import { SUBTASKS } from "../../tools/task/subtasks.ts";
 import type { Tree } from "../../tools/tidy/tree.ts";
 import { oldTestJobs } from "../compat/old_tests/jobs.ts";
@@ -33,7 +34,7 @@ if (!selection.ok && !selection.system) {
   console.log("Leaving the static checks and the heavy tests to deno task ok");
 }
 const jobs = [
-  ...checkJobs(selection),
+  ...checksForThisRun(),
   ...testJobs(filesForThisDeno(), selection),
   ...selection.system ? jobsOfLastRelease() : [],
 ];
@@ -47,6 +48,15 @@ if (has("test:endurance")) {
   }
 }
 Deno.exitCode = runner.finish();
+
+function checksForThisRun(): Job[] {
+  const checks = checkJobs(selection);
+  const dryRun = checks.find(({ name }) => name === "check packages");
+  const reason = BEFORE_RELEASE.whyMissing;
+  if (dryRun === undefined || reason === null) return checks;
+  runner.skip(dryRun.name, reason);
+  return checks.filter((check) => check !== dryRun);
+}
 
 function filesForThisDeno(): Tree {
   const reason = whyNoRuntimeTests(Deno.version.deno, {

@@ -38,7 +38,7 @@ export const slow: SystemTests = needs();
 export const LINUX: Need = { whyMissing: Deno.build.os === "linux" ? null : "needs Linux" };
 
 /** The need of a test that takes too long for the gate. `deno task test:only` meets it. */
-export const BEFORE_RELEASE: Need = {
+export const BEFORE_RELEASE: Exclude<Need, string> = {
   whyMissing: Deno.env.get("RELEASE_TESTS") === "1" ? null : "long, run by .ci/run --release",
 };
 
