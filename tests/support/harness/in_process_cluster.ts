@@ -194,7 +194,8 @@ export class InProcessCluster implements AsyncDisposable {
 
   /** Starts a closed node with a token that may use the keys under `own/`. */
   async withTenant(): Promise<{ node: RunningNode; root: Kv; token: string }> {
-    const node = await this.start(this.closed);
+    // Even the only voter ends its term if a sync outlasts the election timeout.
+    const node = await this.start({ ...this.closed, ...electionTimeout(20_000, 40_000) });
     const root = this.connect(node, { token: this.root });
     await root.auth.putRole("own", { read: ["own/"], write: ["own/"] });
     const { token } = await root.auth.createToken("tenant", { roles: ["own"] });
