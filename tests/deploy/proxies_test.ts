@@ -2,13 +2,14 @@
 
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import type { ConnectOptions, Kv } from "@raftkv/client";
-import { IDS, InProcessCluster } from "../support/harness/in_process_cluster.ts";
+import { electionTimeout, IDS, InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { Program } from "../support/harness/program.ts";
 import { until } from "../support/harness/until.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";
 import { BrowserPage } from "../process/browser_page.ts";
 import { Etcdctl, printed } from "../server/etcd/programs/etcdctl.ts";
-import { clientOf, foundStore, withTls } from "../server/membership/volumes.ts";
+import { clientOf } from "../server/membership/volumes.ts";
+import { startSteady, STEADY } from "../server/steady_cluster.ts";
 import { ETCDCTL } from "../support/etcd/servers.ts";
 import { needs } from "../support/needs.ts";
 import { ask } from "./ask.ts";
@@ -104,7 +105,7 @@ async function writeAfterRestarts(front: Front): Promise<void> {
   for (const _id of IDS) {
     assertEquals((await ask(`${url}/livez`, { ca: site.read("ca.crt") })).status, 502);
   }
-  await site.startMembers(IDS);
+  await site.startMembers(IDS, electionTimeout(400, 800));
   await clientOf(site, "n1").put("restarted", 1);
   // A lease of 10 s has this time left when it is renewed.
   await connect(front, { timeoutMs: 6_666 }).put("restarted", 2);
@@ -112,8 +113,10 @@ async function writeAfterRestarts(front: Front): Promise<void> {
 
 for (const [name, { program, path, start }] of Object.entries(PROXIES)) {
   needs(program).test(`everything works behind ${name}`, async (t) => {
-    await using site = new InProcessCluster(withTls());
-    await foundStore(site, "greeting", IDS);
+    // Traefik responds with 503 after a health check during an election, and etcdctl repeats no write.
+    await using site = new InProcessCluster({ ...STEADY, security: "tls" });
+    await startSteady(site);
+    await clientOf(site, "n1").put("greeting", 1);
     const front = { site, url: `${site.url("proxy")}${path}` };
     const ca = site.read("ca.crt");
     await using proxy = start({ site, port: (id) => site.port(id) }, site.port("proxy"));
