@@ -146,6 +146,15 @@ const ASKED_SEVENTH: readonly Asked[] = [
   ["top --json"],
 ];
 
+/** The flags that the eighth release added. */
+const ASKED_EIGHTH: readonly Asked[] = [
+  ["pull app/ FOLDER --dry-run --json"],
+  ["pull app/ FOLDER --raw --json"],
+  ["register services/c here --check NODE/readyz --ttl 60s --json", { lines: 1 }],
+  ["role put team --namespace team --json"],
+  ["role list --json"],
+];
+
 /**
  * Returns all runs that a release knows, in their order. `NODE` stands for the URL of the node, and
  * `FOLDER` for an empty folder.
@@ -159,6 +168,7 @@ export function commandLinesFor(commit: string): readonly CommandLine[] {
     ASKED_FIFTH,
     ASKED_SIXTH,
     ASKED_SEVENTH,
+    ASKED_EIGHTH,
   ];
   return knownTo(commit, added).map(([line, rest = {}]) => ({
     args: line.split(" ").map((word) => word.replace("\t", " ")),

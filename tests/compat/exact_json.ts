@@ -28,7 +28,15 @@ const PASSING: ReadonlySet<string> = new Set([
   ...["clusterVersion", "clusterVersionMax"],
   // These depend on the machine and its clock.
   ...["timeMs", "clockSkewMs", "usedBytes", "historyBytes", "quotaBytes", "host", "findings"],
-  ...["earliestMs", "leaseBytes", "memoryBytes", "requestsPerSecond", "connections", "watches"],
+  ...[
+    "earliestMs",
+    "leaseBytes",
+    "memoryBytes",
+    "requestsPerSecond",
+    "connections",
+    "watches",
+    "leaseBytes",
+  ],
 ]);
 
 /** Reads JSON, numbers as they are written. */

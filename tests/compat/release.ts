@@ -25,6 +25,9 @@ export const SIXTH_RELEASE = "b1d75142";
 /** The release that added mirrors and registrations, their commands, and `raftkv top`. */
 export const SEVENTH_RELEASE = "7b6b5809";
 
+/** The release that added namespaces, and the checks of `raftkv register`. */
+export const EIGHTH_RELEASE = "92b887b7";
+
 /** The newest cluster version that each release knows, oldest release first. */
 const CLUSTER_VERSIONS: ReadonlyMap<string, number> = new Map([
   [FIRST_RELEASE, 2],
@@ -34,6 +37,7 @@ const CLUSTER_VERSIONS: ReadonlyMap<string, number> = new Map([
   [FIFTH_RELEASE, 10],
   [SIXTH_RELEASE, 10],
   [SEVENTH_RELEASE, 10],
+  [EIGHTH_RELEASE, 10],
 ]);
 
 /** All earlier releases, oldest first. */

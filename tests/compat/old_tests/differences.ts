@@ -18,34 +18,13 @@ export interface Difference {
 /** All differences that are allowed. */
 export const DIFFERENCES: readonly Difference[] = [
   {
-    kind: "corrected wrong result",
-    reason:
-      "The client told a node a third of a request's time, so a request that needed more failed. " +
-      "Today's copy differs in that number.",
-    tests: {
-      "b1d75142:tests/client/kv_client_test.ts": [
-        "reads say which consistency they want, and how long the server has",
-      ],
-    },
-  },
-  {
     kind: "detail that no program can rely on",
     reason:
       "A heartbeat repeated a commit index that an append had carried. Today's copy lacks it.",
     tests: {
-      "b1d75142:tests/core/raft/scenarios_test.ts": [
-        "the scenario entry_before_term.txt plays as written",
-      ],
       "7b6b5809:tests/core/raft/scenarios_test.ts": [
         "the scenario entry_before_term.txt plays as written",
       ],
-    },
-  },
-  {
-    kind: "detail that no program can rely on",
-    reason: "The number of classes in the source of core/raft. Today's copy counts one more.",
-    tests: {
-      "b1d75142:tests/core/raft/node_memory_test.ts": ["toJSON leaves out no private field"],
     },
   },
   {
@@ -69,7 +48,6 @@ export const DIFFERENCES: readonly Difference[] = [
     kind: "detail that no program can rely on",
     reason: "The size of the client's code, which grows with its features.",
     tests: {
-      "b1d75142:tests/client/package_test.ts": ["the client is under 108 KB when minified"],
       "7b6b5809:tests/client/package_test.ts": ["the client is under 133 KB when minified"],
     },
   },

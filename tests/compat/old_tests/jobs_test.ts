@@ -19,7 +19,7 @@ test("the rule selects as many files as when the release was recorded", () => {
   const counts = unpackLastReleases(directory.path).map((
     { commit, tests },
   ) => [commit, tests.length]);
-  assertEquals(counts, [["b1d75142", 233], ["7b6b5809", 246]]);
+  assertEquals(counts, [["7b6b5809", 248], ["92b887b7", 251]]);
 });
 
 test("old tests judge the product that they are given", async (t) => {

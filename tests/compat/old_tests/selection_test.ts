@@ -54,16 +54,16 @@ Deno.test("the gate repeats an old test once anything that it is made of has cha
 });
 
 Deno.test("the gate repeats no old test for a move, but for any edit beside it", () => {
-  const path = "tests/cli/proxy/a_test.ts";
+  const path = "tests/client/age_test.ts";
   const harness = "tests/support/harness/node.ts";
   const tree = new Map([
-    [path, 'import { open, start } from "../../support/harness/node.ts";\nstart("a b");'],
+    [path, 'import { open, start } from "../support/harness/node.ts";\nstart("a b");'],
     [harness, importing("../../../cli/main.ts")],
   ]);
-  const test = `import {\n  open,\n  start,\n} from "../../../support/harness/node.ts";
+  const test = `import {\n  open,\n  start,\n} from "../../support/harness/node.ts";
 start("a b");`;
   const extentWith = (text: string, ofHarness = tree.get(harness)!) => {
-    const today = new Map([["tests/cli/commands/proxy/a_test.ts", text], [harness, ofHarness]]);
+    const today = new Map([["tests/client/request/age_test.ts", text], [harness, ofHarness]]);
     const release = { commit: RELEASES.at(-1)!, tree };
     return unlessCoveredBy(today)({ path, sources: [...tree.keys()] }, release);
   };
