@@ -34,14 +34,18 @@ export class Translation {
   /** @throws {KvError} `invalid_key`, also for the empty key, which the prefix would hide */
   fullKey(key: string): string {
     checkKey(key);
+    if (typeof key !== "string") throw invalid("invalid_key", "Invalid key: It is not a string");
     return this.prefix.add(key);
   }
 
   /** Translates a request for a key or a range. One that names neither gets the whole namespace. */
   fullRange<Request extends Keys>(request: Request): Request {
     const { key, start, end, prefix = namesKeys(request) ? undefined : "" } = request;
-    if ([prefix, start, end].some((bound) => bound === null)) {
-      throw invalid("invalid_argument", "Cannot select keys: A prefix or a bound is null");
+    if ([prefix, start, end].some((bound) => bound !== undefined && typeof bound !== "string")) {
+      throw invalid(
+        "invalid_argument",
+        "Cannot select keys: A prefix or a bound is null, or not a string",
+      );
     }
     return {
       ...request,
