@@ -7,7 +7,7 @@ import { type Command, defineCommand, type Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { readInput } from "../context.ts";
-import { parseJsonValue } from "../parse/json_value.ts";
+import { parseJsonFile, parseJsonValue } from "../parse/json_value.ts";
 import { keyIn } from "../parse/keys.ts";
 import { leaseIdIn } from "../parse/lease_id.ts";
 import { counted, countIn, secondsIn } from "../parse/units.ts";
@@ -144,6 +144,7 @@ async function valueOf(
       const size = counted(bytes.length, "byte");
       await invocation.output.note(`read ${size} from standard input, because no VALUE was given`);
     }
+    if (flags.has("value-json")) return await parseJsonFile(decodeText(bytes));
     if (parse !== null) return parse(decodeText(bytes));
     return given === "-" ? textOf(bytes) : exactTextOf(bytes) ?? bytes;
   } catch (error) {

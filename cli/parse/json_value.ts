@@ -1,7 +1,7 @@
 // The argument VALUE under `--value-json`.
 
 import { rawJson, type RawValue } from "@raftkv/client";
-import { UsageError } from "../failures.ts";
+import { reasonOf, UsageError } from "../failures.ts";
 
 /**
  * Parses a value, and keeps all its digits.
@@ -14,4 +14,15 @@ export function parseJsonValue(text: string): RawValue {
   } catch {
     throw new UsageError("Cannot read VALUE: It is not JSON, which --value-json requires");
   }
+}
+
+/** Parses the value in a file like {@linkcode parseJsonValue}. An error names its line and cause. */
+export async function parseJsonFile(text: string): Promise<RawValue> {
+  const { checkJson } = await import("./json_check.ts");
+  try {
+    checkJson(text);
+  } catch (error) {
+    throw new UsageError(`Cannot read VALUE for --value-json: ${reasonOf(error)}`);
+  }
+  return parseJsonValue(text);
 }

@@ -5,6 +5,7 @@ import { isLikeEnv, readEnv } from "./env.ts";
 import { readEtcdSimple } from "./etcd_simple.ts";
 import { readJson } from "./json_text.ts";
 import { BadLine } from "../failures.ts";
+import { checkJson } from "../parse/json_check.ts";
 import type { Format, Pairs } from "./pair.ts";
 import { readProperties } from "./properties.ts";
 import { isLikeRedis, readRedis } from "./redis.ts";
@@ -69,10 +70,11 @@ function javaWarning(text: string): string | undefined {
 }
 
 const YAML = /^\s*(?:#[^\n]*\n\s*)*(?:---|%YAML|- |["']?[\w./-]+["']?:(?:\s|$))/;
+const JSON_AFTER_COMMENT_OR_FENCE = /^\s*(?:(?:#|```)[^\n]*\n\s*)+[{[][\s"{]/;
 
 /** Detects the format of a text that is not JSON. */
 function formatOf(text: string): Exclude<Format, "yaml"> {
-  if (/^\s*\/[/*]/.test(text) && /^[ \t]*[{[]/m.test(text) && !isLikeEnv(text)) {
+  if (/^\s*\/[/*]/.test(text) && /(?:^|\*\/)[ \t]*[{[]/m.test(text) && !isLikeEnv(text)) {
     throw new BadLine(1, "Invalid JSON: comments are not allowed");
   }
   if (isLikeRedis(text)) {
@@ -87,6 +89,7 @@ function formatOf(text: string): Exclude<Format, "yaml"> {
   if (YAML.test(text)) {
     throw new BadLine(1, "This looks like YAML: add --format yaml");
   }
+  if (JSON_AFTER_COMMENT_OR_FENCE.test(text)) checkJson(text);
   if (isLikeCsv(text)) return "csv";
   const cause = "it begins with neither NAME=VALUE nor two columns";
   const advice = "add the values, specify --format, or export from etcdctl with -w json";
