@@ -22,7 +22,7 @@ export const certsCommand: Command = defineCommand({
     "and addresses of a node, separated by commas; localhost is always among them. Without a name, " +
     "the nodes are n1, n2 and n3 on this machine.",
     "Files that exist are kept, so that the command can add a node later. No node needs ca.key: " +
-    "keep it away from them.",
+    "keep it away from them. --renew keeps the CA; docs/security.md shows how to change it.",
   ],
   examples: [
     {

@@ -20,9 +20,11 @@ export const recoverCommand: Command = defineCommand({
     { name: "yes", summary: "do not ask for confirmation" },
   ],
   details: [
-    "Use this only if a majority of the members is lost for good. Choose the member with the " +
-    "longest log; raftkv wal verify shows its end. All its data is kept. Writes that only the " +
-    "other members had are lost. The command prints the last revision that it keeps.",
+    "Use this only if a majority of the members is lost for good. Stop the remaining nodes, " +
+    "and run raftkv wal verify DIR on each. Choose the member whose last entry has the highest " +
+    "term, and then the highest index. Keep a copy of its directory, and move the others' aside.",
+    "Writes that only the other members had are lost, even acknowledged ones. The command " +
+    "prints the last revision that it keeps.",
     "The member becomes the only voter of a cluster with a new id, so members of the old " +
     "cluster cannot connect to it. An entry in the log records the recovery, and the old files " +
     "stay in the directory under other names. The command refuses a directory that is damaged " +

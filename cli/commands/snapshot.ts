@@ -108,8 +108,10 @@ export const snapshotCommand: Command = {
       details: [
         "Run it once for each member of the new cluster, with the same FILE, --cluster and " +
         "--cluster-name, and with the member's own --id and --data. Then start the nodes. The new " +
-        "cluster has a new id. To restore the same file for another cluster, use another " +
-        "--cluster-name.",
+        "cluster has a new id. Each time that you restore a cluster from the same file again, " +
+        "use a new --cluster-name.",
+        "If the cluster was restored or recovered since the backup, pass --bump-revision " +
+        "2000000000, plus 1000000000 for each further time. Otherwise fencing tokens repeat.",
         "--data, --id and --cluster default to RAFTKV_DATA, RAFTKV_ID and RAFTKV_CLUSTER.",
         "With - as FILE it reads standard input. Writes after the backup are gone, and tokens " +
         "that were revoked since are valid again.",

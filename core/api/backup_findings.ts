@@ -94,8 +94,9 @@ function otherStore(found: readonly Found[], { hasId }: { readonly hasId: boolea
         ? `The store was set back, and has lost the history of the backups ${store} (${newest}).`
         : `The store began empty, beside the backups of the store ${store} (${newest}).`,
       remedy: "First save the running store with raftkv snapshot save FILE. " +
-        `If the data was lost, stop all nodes and run raftkv snapshot restore ${file} for each, ` +
-        `with --data, --id and --cluster; the file is on ${nodeId}. If not, ${removal}`,
+        "If the data was lost, stop all nodes, move their data aside, and run " +
+        `raftkv snapshot restore ${file} for each, with --data, --id and --cluster; ` +
+        `the file is on ${nodeId}. If not, ${removal}`,
     };
   }
   const what = kind === "other" ? `of another store, ${store},` : "that name no store";

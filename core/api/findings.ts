@@ -88,8 +88,10 @@ function silentMembers(
       problem: `There is no majority without ${silent.map(({ id }) => id).join(", ")}.`,
       remedy: "Start the members, or check the network to them. Only if their data is lost, " +
         (machineVersion === undefined
-          ? "run raftkv recover on one that has it."
-          : "run raftkv snapshot save --stale at one that has it, and restore that."),
+          ? "run raftkv recover on one that has it. "
+          : "run raftkv snapshot save --stale at one that has it, and restore that. ") +
+        "Choose the one whose last entry has the highest term, and then the highest index: " +
+        "raftkv wal verify shows both.",
       ...since && { since },
     }];
   }
@@ -117,7 +119,8 @@ function differentContents({ nodes }: ClusterStatusAnswer): readonly Finding[] {
       (agreedRevision === 0 ? "" : ` They last agreed at revision ${agreedRevision}.`),
     remedy: difference.hasMajority
       ? `Keep the data directory of ${sides.slice(1).join(", ")}, which may hold the last good ` +
-        "copy. Test the memory of the hosts, and then replace the outvoted side."
+        "copy. Test the memory of the hosts, find out which side is wrong, and replace that " +
+        "side: see docs/troubleshooting.md#a-replica-that-differs."
       : "No side has a majority, so all keep serving. Do not start a missing voter yet: it may copy " +
         "the wrong side and outvote the sound one. Save each side with raftkv snapshot save FILE " +
         "--node URL, and find the wrong one by a diff of raftkv export --stale --node URL. Stop its " +
@@ -197,7 +200,8 @@ function certificate({ host, nodeId }: Machine): readonly Finding[] {
     kind: "certificate",
     level: leftMs < EXPIRY_CRITICAL_MS ? "critical" : "warning",
     problem: `The certificate "${subject}" in the chain of ${nodeId} ${when}.`,
-    remedy: "Renew it with raftkv certs --renew or at your CA; the node needs no restart.",
+    remedy: "Renew it with raftkv certs --renew or at your CA, unless it is that of a CA. " +
+      "In that case, change the CA: see docs/security.md. The node needs no restart.",
   }];
 }
 
@@ -312,7 +316,7 @@ function processMemory({ host, nodeId }: Machine): readonly Finding[] {
 }
 
 function disk({ host, nodeId, shortOfRoom, shortOfRoomSince: since }: Machine): readonly Finding[] {
-  const remedy = "Extend its file system, or delete keys and other files.";
+  const remedy = "Extend its file system, delete keys, or delete files outside its data directory.";
   if (shortOfRoom) {
     const problem = `The disk of ${nodeId} is full.`;
     return [{ kind: "disk", level: "critical", problem, remedy, nodeId, ...since && { since } }];

@@ -23,7 +23,8 @@ const FAILURES: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /certificate: Expired|certificate (?:has )?expired|" expired at/,
-    "its certificate or CA has expired; renew it with raftkv certs --renew, or check the clocks",
+    "its certificate or CA has expired; check the clocks, and then renew the certificate " +
+    "with raftkv certs --renew, or change the CA",
   ],
   [
     /NotValidYet|not valid yet|not yet valid|not valid before/,

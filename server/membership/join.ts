@@ -25,7 +25,13 @@ import {
   type MembersResult,
   rosterIn,
 } from "./members_client.ts";
-import { explainOtherCluster, JoinRefusedError, RECOVER, throwIfStopped } from "./stop_errors.ts";
+import {
+  explainOtherCluster,
+  JoinRefusedError,
+  RECOVER,
+  RECOVERY_RULE,
+  throwIfStopped,
+} from "./stop_errors.ts";
 import { sleep } from "../host/clock.ts";
 
 /** A node that asks to become a member. */
@@ -365,7 +371,7 @@ function problemOf(result: Exclude<MembersResult, { kind: "responded" }>): strin
 
 const NO_QUORUM = "It has the cluster's data, but no majority. Start the members that have their " +
   `data. If a majority has lost it, stop that node and run ${RECOVER} on its directory; this ` +
-  "node then joins by itself";
+  `node then joins by itself. ${RECOVERY_RULE}`;
 const REMOVED_AGAIN = "The cluster has removed the new member again";
 
 const REQUEST_MS = 5_000;

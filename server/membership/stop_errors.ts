@@ -120,8 +120,8 @@ export function explainFence(
       return `${witness} has the cluster's data and knows ${id} by another data directory. Start ` +
         `${id} on that one if it exists. If a majority still has its data, replace the node, with ` +
         `an empty directory: ${replace}. If not, stop all nodes, run ${RECOVER} on the directory ` +
-        `of ${witness}, and add the others with --join. Keep this directory if clients wrote to ` +
-        `it (${MANUAL})`;
+        `of ${witness}, and add the others with --join. ${RECOVERY_RULE}. Keep this directory if ` +
+        `clients wrote to it (${MANUAL})`;
     }
     case "restored":
       return `Its directory is empty, and ${reason.witness} belongs to a cluster that was ` +
@@ -156,8 +156,9 @@ function explainYielding(
   return "There are two stores, and it cannot tell which one you want. This directory has " +
     `${ownStore}. ${witness} knows ${id} by another data directory, and has a quorum in ` +
     `${describeStore(other, other.members)}. To keep this store, stop the nodes of the other, ` +
-    `run ${RECOVER} on this directory, and start ${id}. To keep the other, move this directory ` +
-    `aside, and start ${id} on its other directory or on an empty one: ${replaceCommand(self)}. ` +
+    `run ${RECOVER} on this directory, and start ${id}. ${RECOVERY_RULE}. ` +
+    `To keep the other store, move this directory aside, and start ${id} on its other ` +
+    `directory or on an empty one: ${replaceCommand(self)}. ` +
     `Delete neither store before you are sure (${MANUAL})`;
 }
 
@@ -191,6 +192,10 @@ const REMOVED = "It was removed, or replaced. To add it again, start it with --j
 
 /** The command that continues with a minority. */
 export const RECOVER = "raftkv recover --force-new-cluster";
+/** The rule by which a recovery loses the fewest acknowledged writes. */
+export const RECOVERY_RULE =
+  "If several members have the data, recover the one whose last entry has " +
+  "the highest term, and then the highest index, as raftkv wal verify shows";
 const MANUAL = "see docs/troubleshooting.md#two-stores";
 
 /** The reason why a node gets no link at a peer's URL, where a quorum serves another store. */

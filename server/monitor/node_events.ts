@@ -150,7 +150,7 @@ const REFUSAL_HELP: ReadonlyMap<string, string> = new Map([
     "other_incarnation",
     "a member's data directory is not the one that the cluster knows: start it on that one, or " +
     "replace it with --join and --replaces; if a majority lost theirs, keep all directories and run " +
-    "raftkv recover --force-new-cluster on one with the data",
+    "raftkv recover --force-new-cluster on one, chosen as in docs/operations.md#a-lost-majority",
   ],
   ["protocol_unsupported", "the releases are too far apart: upgrade the older one"],
   ["wrong_direction", "a leader dials a new member itself; else two nodes have this id"],

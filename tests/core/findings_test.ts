@@ -46,7 +46,10 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
   [withPeer({ reachable: false }), /^member warning n2 does not respond/],
   [withPeer({ reachable: false, waitsFor: "connection" }), /^member warning n2 stays a learner/],
   [withPeer({ waitsFor: "quota", quotaBytes: 2 ** 23 }), /^quota warning n2 stays .* of 8 MiB/],
-  [{ ...withPeer({ reachable: false }), leaderId: null }, /^member critical .* raftkv recover/],
+  [
+    { ...withPeer({ reachable: false }), leaderId: null },
+    /^member critical .* raftkv recover .* highest term, and then/,
+  ],
   [withHost({ process: { ...HOST.process, residentBytes: 901 } }), /^memory warning .* of memory/],
   [withHost({ process: { ...HOST.process, heapBytes: 81 } }), /^memory warning .* of heap/],
   [withPeer({ clusterVersionMax: 3 }), /^version warning n2 holds the cluster at version 3/],
@@ -55,7 +58,7 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
     /^version warning n2 is limited to version 3, but the cluster has version 4 already/,
   ],
   [withPeer({ clockSkewMs: -5_000 }), /^clock warning The clock of n1 is 5 s ahead of that of n2/],
-  [expiringOn(129), /^certificate warning .*"CN=ca".* expires in 29 d/],
+  [expiringOn(129), /^certificate warning .*"CN=ca".* expires in 29 d.* change the CA/],
   [expiringOn(101), /^certificate critical .* expires in 24 h/],
   [expiringOn(97), /^certificate critical .* expired 3 d ago/],
   [
@@ -67,7 +70,7 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
   [{ memory: { ...MEMORY, level: "high" } }, /^quota warning .* at 9 MiB .* 10 MiB\. Delete/],
   [{ memory: { ...MEMORY, level: "full" } }, /^quota critical The store is full/],
   [withHost({ disk: { ...HOST.disk, freeBytes: 149 * MIB } }), /^disk warning .* 149 MiB free/],
-  [{ shortOfRoom: true }, /^disk critical The disk of n1/],
+  [{ shortOfRoom: true }, /^disk critical The disk of n1.* outside its data/],
   [withHost({ shortOfRoom: true }), /^disk critical The disk of n2/],
   [withHost({ syncMs: 101 }), /^sync warning .* 101 ms/],
   [withHost({ isReachable: true }), /^backup warning No member writes/],
@@ -79,7 +82,7 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
   [withDirectory({ shortOfRoom: true }), /^backup warning n2 has deleted .* 2 of 24/],
   [
     withOther("lost"),
-    /^backup critical The store began empty.* snapshot restore \/b\/f .* is on n2/,
+    /^backup critical The store began empty.* aside.* snapshot restore \/b\/f .* is on n2/,
   ],
   [
     withDirectory({ damaged: { count: 2, file: "/b/f" } }),

@@ -66,6 +66,7 @@ function explain(report: DirectoryReport): string {
     "Never start the other members of the old cluster with their data again: new clients that reach",
     "one fail with different_clusters. Move their data aside, and add new nodes.",
     "If a majority of the members can still start, do not continue: start them instead.",
+    "Of several intact members, choose by the last entry: the highest term, and then the highest index.",
     "The old files stay in the directory under other names.",
   ].join("\n");
 }

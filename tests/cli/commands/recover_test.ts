@@ -188,3 +188,13 @@ Deno.test("a member without any entry is refused, and keeps its files", async ()
   assertMatch(stderr, /Its log is empty/);
   assertEquals([code, namesIn(data.path)], [1, before]);
 });
+
+Deno.test("the help chooses the member by the rule of the manual", async () => {
+  const manual = Deno.readTextFileSync(new URL("../../../docs/operations.md", import.meta.url));
+  for (const advice of [manual, (await raftkv(["recover", "--help"])).stdout]) {
+    assertMatch(
+      advice.replace(/\s+/g, " "),
+      /last entry has the highest term, and then the highest index/,
+    );
+  }
+});
