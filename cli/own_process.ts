@@ -1,6 +1,6 @@
 // Facts about this process that only Linux tells, and only to a program with all permissions.
 
-const PERMISSIONS = ["read", "write", "net", "env", "run", "sys", "ffi"] as const;
+import { processFile, processStat } from "./process_table.ts";
 
 /** The signals that `nohup` and the `&` of a script ignore, except SIGINT, which always stops a command. */
 export const SIGNAL_NUMBERS = { SIGHUP: 1, SIGQUIT: 3 } as const;
@@ -9,7 +9,7 @@ type Ignorable = keyof typeof SIGNAL_NUMBERS;
 
 /** Returns Deno's arguments before the script; none if they cannot be read. */
 export function denoArguments(): readonly string[] {
-  const [_deno, ...words] = processFile("cmdline").split("\0").slice(0, -1);
+  const [_deno, ...words] = processFile("self", "cmdline").split("\0").slice(0, -1);
   return words.slice(0, -Deno.args.length - 1);
 }
 
@@ -25,7 +25,7 @@ export function ignoredAtStart(): readonly Ignorable[] | null {
 }
 
 function readIgnored(): readonly Ignorable[] | null {
-  const [, lastDigit] = /^SigIgn:\s*[\da-f]*([\da-f])$/m.exec(processFile("status")) ?? [];
+  const [, lastDigit] = /^SigIgn:\s*[\da-f]*([\da-f])$/m.exec(processFile("self", "status")) ?? [];
   if (lastDigit === undefined) return null;
   const bitOf = (name: Ignorable) => 1 << (SIGNAL_NUMBERS[name] - 1);
   const mask = parseInt(lastDigit, 16) | (hasInputOfNohup() ? bitOf("SIGHUP") : 0);
@@ -37,26 +37,10 @@ function readIgnored(): readonly Ignorable[] | null {
  * This trace survives npm's launcher, in which Node resets all signals.
  */
 function hasInputOfNohup(): boolean {
-  return /^flags:\s*\d*1$/m.test(processFile("fdinfo/0"));
+  return /^flags:\s*\d*1$/m.test(processFile("self", "fdinfo/0"));
 }
 
 /** Whether the process is known to have no controlling terminal. */
 export function isDetached(): boolean {
-  const stat = processFile("stat");
-  // The name of the program, in parentheses, may contain spaces.
-  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  const [_state, _parent, _group, _session, terminal] = fields;
-  return terminal === "0";
-}
-
-/** Returns a file of `/proc/self`; empty if it does not exist or may not be read. */
-function processFile(name: string): string {
-  const hasAll = PERMISSIONS.every((name) =>
-    Deno.permissions.querySync({ name }).state === "granted"
-  );
-  try {
-    return hasAll ? Deno.readTextFileSync(`/proc/self/${name}`) : "";
-  } catch {
-    return "";
-  }
+  return processStat("self")?.hasTerminal === false;
 }

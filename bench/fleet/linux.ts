@@ -1,5 +1,7 @@
 // What Linux tells about processes and the machine.
 
+import { processStat } from "../../cli/process_table.ts";
+
 /** The unit of the times in `/proc/PID/stat`. */
 const TICK_MS = 10;
 
@@ -9,11 +11,8 @@ const FILES_BESIDE_CLIENTS = 1_000;
 
 /** Returns the milliseconds for which all threads of a process have run; null if it has ended. */
 export function runningMsOf(pid: number): number | null {
-  const text = maybeRead(`/proc/${pid}/stat`);
-  if (text === null) return null;
-  // The fields begin with the third, after a name that may contain spaces.
-  const [user, system] = text.slice(text.lastIndexOf(")") + 2).split(" ").slice(11, 13);
-  return TICK_MS * (Number(user) + Number(system));
+  const stat = processStat(pid);
+  return stat === null ? null : TICK_MS * stat.cpuTicks;
 }
 
 /** Returns the milliseconds for which a main thread ran or waited for a core; null if it has ended. */

@@ -1,5 +1,6 @@
 // The stored times of jobs. They decide when a job starts, and never whether it runs.
 
+import { processStat } from "../../cli/process_table.ts";
 import type { Selection } from "./jobs.ts";
 
 /** The seconds that a job took beside other jobs. `cpu` includes the processes that it started. */
@@ -36,8 +37,5 @@ export function writeTimes(file: URL | string, times: JobTimes): void {
 
 /** Returns the CPU seconds of all children of this process that have ended. It needs Linux. */
 export function cpuOfEndedChildren(): number {
-  const stat = Deno.readTextFileSync("/proc/self/stat");
-  // These are the fields `cutime` and `cstime`. The name in brackets may contain spaces.
-  const [user, system] = stat.slice(stat.lastIndexOf(")")).split(" ").slice(14, 16);
-  return (Number(user) + Number(system)) / TICKS_PER_SECOND;
+  return processStat("self")!.endedChildrenCpuTicks / TICKS_PER_SECOND;
 }

@@ -1,0 +1,75 @@
+// Reads `/proc`, which only Linux has, and which Deno opens only for a program with all permissions.
+
+const PERMISSIONS = ["read", "write", "net", "env", "run", "sys", "ffi"] as const;
+const TICKS_PER_SECOND = 100;
+
+/** The fields of `/proc/PID/stat`. Times are in clock ticks. */
+export interface ProcessStat {
+  readonly pid: number;
+  readonly name: string;
+  readonly parent: number;
+  readonly group: number;
+  readonly session: number;
+  readonly hasTerminal: boolean;
+  readonly isSuspended: boolean;
+  readonly hasEnded: boolean;
+  readonly cpuTicks: number;
+  readonly endedChildrenCpuTicks: number;
+  readonly startTicks: number;
+}
+
+/** Returns a file of `/proc/PID`; empty if it does not exist or may not be read. */
+export function processFile(pid: number | "self", name: string): string {
+  return readOrNull(() => Deno.readTextFileSync(`/proc/${pid}/${name}`)) ?? "";
+}
+
+/** Returns null if the process does not exist or cannot be seen. */
+export function processStat(pid: number | "self"): ProcessStat | null {
+  const text = processFile(pid, "stat");
+  if (text === "") return null;
+  // The name may contain spaces and parentheses.
+  const nameEnd = text.lastIndexOf(")");
+  const [state, ...numbers] = text.slice(nameEnd + 2).split(" ");
+  // The positions are those of proc(5).
+  const field = (position: number) => Number(numbers[position - 4]);
+  return {
+    pid: parseInt(text),
+    name: text.slice(text.indexOf("(") + 1, nameEnd),
+    parent: field(4),
+    group: field(5),
+    session: field(6),
+    hasTerminal: field(7) !== 0,
+    isSuspended: state === "T",
+    // A process also shows as a zombie while other threads outlive its first.
+    hasEnded: state === "Z" && field(20) <= 1,
+    cpuTicks: field(14) + field(15),
+    endedChildrenCpuTicks: field(16) + field(17),
+    startTicks: field(22),
+  };
+}
+
+/** Returns the visible processes that have not ended. */
+export function liveProcesses(): ProcessStat[] {
+  // The `/proc` of another PID namespace has ids that mean other processes here.
+  if (processStat("self")?.pid !== Deno.pid) return [];
+  const entries = readOrNull(() => [...Deno.readDirSync("/proc")]) ?? [];
+  const pids = entries.map(({ name }) => Number(name)).filter(Number.isInteger);
+  return pids.flatMap((pid) => processStat(pid) ?? []).filter(({ hasEnded }) => !hasEnded);
+}
+
+/** Returns the time on the clock of `startTicks`; 0 if it cannot be read. */
+export function nowTicks(): number {
+  const uptime = readOrNull(() => Deno.readTextFileSync("/proc/uptime")) ?? "0";
+  return parseFloat(uptime) * TICKS_PER_SECOND;
+}
+
+function readOrNull<T>(read: () => T): T | null {
+  const hasAll = PERMISSIONS.every((name) =>
+    Deno.permissions.querySync({ name }).state === "granted"
+  );
+  try {
+    return hasAll ? read() : null;
+  } catch {
+    return null;
+  }
+}
