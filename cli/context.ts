@@ -75,6 +75,8 @@ export interface CliContext {
    * @param program Its name and arguments.
    * @param options `lost`: given if the program runs under a lock, and aborted when that is lost, along
    * with `signal`. Such a program also gets the signals of this process that are no request to stop.
+   * If it is stopped, the call also stops its descendants, and waits for them. `onLongWait`: called once
+   * with the names of the processes that are slow to stop.
    * @returns Its exit code.
    * @throws {CommandFailure} if it cannot be started
    */
@@ -84,6 +86,7 @@ export interface CliContext {
       readonly env: Readonly<Record<string, string>>;
       readonly signal: AbortSignal;
       readonly lost?: AbortSignal;
+      readonly onLongWait?: (processes: readonly string[]) => void;
     },
   ): Promise<number>;
   /**

@@ -115,6 +115,12 @@ function runHeld(invocation: Invocation, { claim, stop, holding }: Held): Promis
     },
     signal: AbortSignal.any([claim.signal, stop]),
     lost: claim.signal,
+    onLongWait: (processes) => {
+      // A broken standard error must not end the wait.
+      invocation.output.note(`waiting for ${printable(processes.join(", "))} to end`).catch(
+        () => {},
+      );
+    },
   });
 }
 

@@ -25,3 +25,10 @@ export function anyAborted(...signals: readonly AbortSignal[]): Promise<void> {
     any.addEventListener("abort", () => resolve(), { once: true });
   });
 }
+
+/** Calls back once the signal is aborted, unless the result is disposed before. */
+export function onAbort(signal: AbortSignal, react: () => void): Disposable {
+  signal.addEventListener("abort", react);
+  if (signal.aborted) react();
+  return { [Symbol.dispose]: () => signal.removeEventListener("abort", react) };
+}

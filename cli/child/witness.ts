@@ -34,14 +34,19 @@ export class Witness implements AsyncDisposable {
   /** Whether the shell also gets a signal that this process has just received. */
   async sees(signal: Deno.Signal): Promise<boolean> {
     const sinceMs = performance.now() - REPEAT_MS;
+    await this.settle();
+    return (this.#seenAtMs.get(signal) ?? -Infinity) >= sinceMs;
+  }
+
+  /** Waits until the shell has reported the signals that are on their way. */
+  async settle(): Promise<void> {
     await pause(SENDER_MS, this.#ended.signal);
-    if (this.#ended.signal.aborted) return false;
+    if (this.#ended.signal.aborted) return;
     // The shell runs its traps before it responds, however busy the machine is.
     const question = new AbortController();
     this.#questions.push(question);
     this.#input?.write(new TextEncoder().encode("\n")).catch(() => {});
     await pause(RESPONSE_MS_MAX, AbortSignal.any([question.signal, this.#ended.signal]));
-    return (this.#seenAtMs.get(signal) ?? -Infinity) >= sinceMs;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -19,7 +19,7 @@ export const electCommand: Command = defineCommand({
   flags: HOLDING_FLAGS,
   details: [
     "With VALUE, waits to be elected, publishes VALUE and runs PROGRAM like raftkv lock, with " +
-    "the same variables. With NAME alone, prints the value of the elected leader.",
+    "the same variables and signals. With NAME alone, prints the value of the elected leader.",
   ],
   examples: [
     { line: "raftkv elect cron host-1 -- ./cron.sh", meaning: "Run cron.sh on one host at a time" },

@@ -1,0 +1,90 @@
+// Stops a program that runs under a lock, together with its steps: the processes that it has started.
+
+import { pause } from "../pause.ts";
+import { nowTicks, type ProcessStat, processStat } from "../process_table.ts";
+import { onAbort } from "../stop_signal.ts";
+import { identityOf, sendIfSame, trackDescendants } from "./descendants.ts";
+
+const POLL_MS_MIN = 10;
+const POLL_MS_MAX = 500;
+const LONG_WAIT_MS = 3_000;
+/** A trap can start a process this long before we notice the same signal. */
+const SIGNAL_DELAY_TICKS = 5;
+
+interface StopOptions {
+  /** Sends SIGTERM to the program alone. */
+  readonly terminate: () => void;
+  readonly lost: AbortSignal;
+  readonly onLongWait: ((processes: readonly string[]) => void) | undefined;
+}
+
+/** A program and its steps. Where steps cannot be seen, it is the program alone. */
+export class Job {
+  /** Lists the processes, parents first, and remembers them beyond the death of their parents. */
+  readonly scan: () => ProcessStat[];
+  readonly #pid: number;
+  readonly #ended = new AbortController();
+  /** The identities of the steps that have got SIGTERM. */
+  readonly #signalled = new Set<string>();
+  #groupCheck = Promise.resolve();
+  /** The time of the first request to stop. */
+  #stopTicks: number | undefined;
+
+  constructor(child: Deno.ChildProcess, mark: string) {
+    this.#pid = child.pid;
+    this.scan = trackDescendants(child.pid, mark);
+    child.status.then(() => this.#ended.abort());
+  }
+
+  /** Handles a SIGTERM for this process, which the steps in its group may have got too. */
+  onSigterm(isForGroup: Promise<boolean>): void {
+    const sentTicks = nowTicks() - SIGNAL_DELAY_TICKS;
+    this.#stopTicks ??= sentTicks;
+    const ownGroup = processStat("self")?.group;
+    const members = this.scan().filter((each) =>
+      each.group === ownGroup && each.startTicks < sentTicks
+    );
+    this.#groupCheck = isForGroup.then((isForAll) => {
+      if (isForAll) members.forEach((each) => this.#signalled.add(identityOf(each)));
+    });
+  }
+
+  /** Stops the program, and then the steps that it leaves behind. Resolves when none is left. */
+  async stop({ terminate, lost, onLongWait }: StopOptions): Promise<void> {
+    const stopTicks = this.#stopTicks ??= nowTicks() - SIGNAL_DELAY_TICKS;
+    let processes = this.scan();
+    // After a loss, a visible program gets its signal along with its steps.
+    if (!lost.aborted || !processes.some(({ pid }) => pid === this.#pid)) terminate();
+    using _ = onAbort(lost, () => this.scan().forEach((each) => this.#terminate(each)));
+    const timer = setTimeout(() => {
+      if (processes.length > 0) onLongWait?.(processes.map(({ name, pid }) => `${name} (${pid})`));
+    }, LONG_WAIT_MS);
+    const ended = this.#ended.signal;
+    let pollMs = POLL_MS_MIN;
+    // One scan can miss a step that is in `exec`, or whose parent forks it and ends meanwhile.
+    for (let emptyScans = 0; emptyScans < 2;) {
+      await pause(pollMs, ended.aborted ? new AbortController().signal : ended);
+      await this.#groupCheck;
+      processes = this.scan();
+      if (ended.aborted || lost.aborted) this.#terminateLeftBehind(processes, stopTicks);
+      // A suspended process would never act on its signal.
+      for (const each of processes) if (each.isSuspended) sendIfSame(each, "SIGCONT");
+      emptyScans = ended.aborted && processes.length === 0 ? emptyScans + 1 : 0;
+      pollMs = emptyScans > 0 ? POLL_MS_MIN : Math.min(2 * pollMs, POLL_MS_MAX);
+    }
+    clearTimeout(timer);
+  }
+
+  #terminateLeftBehind(processes: readonly ProcessStat[], stopTicks: number): void {
+    const pids = new Set(processes.map(({ pid }) => pid));
+    for (const each of processes) {
+      const mayBeCleanUp = each.startTicks >= stopTicks && pids.has(each.parent);
+      if (!mayBeCleanUp && !this.#signalled.has(identityOf(each))) this.#terminate(each);
+    }
+  }
+
+  #terminate(step: ProcessStat): void {
+    this.#signalled.add(identityOf(step));
+    sendIfSame(step, "SIGTERM");
+  }
+}

@@ -1,0 +1,184 @@
+// When `lock` stops a script, its steps stop too, and the lock is released only after them.
+
+import { assert, assertEquals } from "@std/assert";
+import type { Kv } from "@raftkv/client";
+import { sendIfSame } from "../../cli/child/descendants.ts";
+import { liveProcesses, nowTicks, processFile, processStat } from "../../cli/process_table.ts";
+import { withNode } from "../cli/in_process_node.ts";
+import { MAIN } from "../support/harness/processes/served_node.ts";
+import { Program } from "../support/harness/program.ts";
+import { until } from "../support/harness/until.ts";
+import { LINUX, needs } from "../support/needs.ts";
+
+const { test } = needs(LINUX, "bash");
+
+/** Prints each SIGTERM, and ends with its standard input. */
+const STEP = `trap "echo TERM" TERM; trap "" INT; echo ready $$
+  while read -t 0.02 || [ $? -gt 128 ]; do :; done`;
+/** Runs that step. The last command keeps bash from replacing itself. */
+const RUN_STEP = `bash -c "$STEP"; :`;
+
+interface Run {
+  readonly command: Program;
+  readonly kv: Kv;
+  /** The id of the process that has printed `ready`. */
+  readonly step: number;
+}
+
+/** Runs a script under a lock, and calls back when a step is ready. */
+function withScript(
+  script: string,
+  check: (run: Run) => Promise<void>,
+  { permissions = ["-A"] } = {},
+): Promise<void> {
+  return withNode(async ({ env, kv }) => {
+    const lock = ["run", "-q", ...permissions, MAIN, "lock", "--ttl=600", "--timeout=60s"];
+    const args = [...lock, "job", "--", "bash", "-c", script, "-", Deno.execPath(), ...lock];
+    const options = { env: { ...env, STEP }, isGroupLeader: true };
+    const command = new Program(Deno.execPath(), args, options);
+    await using cleanUp = new AsyncDisposableStack();
+    cleanUp.defer(async () => void await command.ended);
+    cleanUp.defer(() => sessionOf(command).forEach((each) => sendIfSame(each, "SIGKILL")));
+    const [, pid] = await until("the step", () => /ready (\d+)\n/.exec(command.stdout));
+    const step = processStat(Number(pid))!;
+    cleanUp.defer(() => sendIfSame(step, "SIGKILL"));
+    await until("the witness's traps", () => sessionOf(command).some(isReadyWitness));
+    const readyTicks = nowTicks();
+    await until("steps that are older than a signal", () => nowTicks() > readyTicks + 6);
+    await check({ command, kv, step: step.pid });
+  });
+}
+
+function sessionOf({ pid }: Program) {
+  return liveProcesses().filter(({ session }) => session === pid);
+}
+
+function isReadyWitness({ pid }: { readonly pid: number }): boolean {
+  return processFile(pid, "cmdline").includes("signal-witness") &&
+    processFile(pid, "status").includes("(sleeping)");
+}
+
+function printed({ command }: Run, text: string): Promise<unknown> {
+  return until(text, () => command.stdout.includes(text));
+}
+
+function noted({ command, step }: Run): Promise<unknown> {
+  return until("the note", () => command.stderr.includes(`bash (${step})`));
+}
+
+/** Asserts that the step gets one SIGTERM under the lock, and lets it end. */
+async function assertStops(run: Run): Promise<void> {
+  const { command, kv } = run;
+  await printed(run, "TERM");
+  assertEquals(await kv.count(), 1);
+  await command.input("");
+  await until("the end", () => command.hasEnded);
+  assertEquals([command.stdout.match(/TERM/g), await kv.count()], [["TERM"], 0]);
+}
+
+async function assertSpared({ command, kv, step }: Run): Promise<void> {
+  await until("the release", async () => await kv.count() === 0);
+  assertEquals([processStat(step)?.hasEnded, command.stdout.match(/TERM/)], [false, null]);
+}
+
+const STOPS = [
+  ["at Ctrl-C", RUN_STEP, "SIGINT", -1],
+  ["in its own process group", `set -m; ${RUN_STEP}`, "SIGTERM", -1],
+  ["without the mark", `env -i ${RUN_STEP}`, "SIGTERM", 1],
+  ["if the program dies of a signal that was passed on", `env -i ${RUN_STEP}`, "SIGUSR2", 1],
+] as const;
+
+for (const [how, script, signal, sign] of STOPS) {
+  test(`a step stops ${how}`, () =>
+    withScript(script, async (run) => {
+      Deno.kill(sign * run.command.pid, signal);
+      await assertStops(run);
+    }));
+}
+
+test("a group's SIGTERM reaches a step once, and a long wait names it", () =>
+  withScript(RUN_STEP, async (run) => {
+    Deno.kill(-run.command.pid, "SIGTERM");
+    await noted(run);
+    await assertStops(run);
+  }));
+
+test("after SIGINT, the program's SIGTERM does not depend on the witness", () =>
+  withScript(STEP, async (run) => {
+    Deno.kill(sessionOf(run.command).find(isReadyWitness)!.pid, "SIGTERM");
+    run.command.signal("SIGINT");
+    await assertStops(run);
+  }));
+
+test("a suspended step stops", () =>
+  withScript(RUN_STEP, async (run) => {
+    Deno.kill(run.step, "SIGSTOP");
+    run.command.signal("SIGTERM");
+    await assertStops(run);
+  }));
+
+test("the orphan of a nested lock stops", () =>
+  withScript(
+    `"$@" inner -- bash -c 'bash -c "$STEP" <&0 &'; echo left; sleep 600`,
+    async (run) => {
+      await printed(run, "left");
+      run.command.signal("SIGTERM");
+      await assertStops(run);
+    },
+  ));
+
+test("a trap's clean-up runs to its end, and what the trap leaves behind stops", () => {
+  const trap = "head -n 1; sleep 600 & exit";
+  const script = `bash -c 'trap "${trap}" TERM; sh -c "echo ready $$; exec sleep 600"'; :`;
+  return withScript(script, async (run) => {
+    run.command.signal("SIGTERM");
+    await noted(run);
+    await run.command.input("cleaned\n");
+    await until("the end", () => run.command.hasEnded);
+    assert(run.command.stdout.includes("cleaned"));
+  });
+});
+
+test("a step is left to its program until the lock is lost", () =>
+  withScript(`trap : TERM; ${RUN_STEP}`, async (run) => {
+    run.command.signal("SIGTERM");
+    await noted(run);
+    assertEquals(run.command.stdout.match(/TERM/), null);
+    await run.kv.deleteRange({ prefix: "raftkv/locks/" });
+    await printed(run, "TERM");
+    await run.command.input("");
+    assertEquals((await run.command.ended).code, 1);
+  }));
+
+test("a daemon is spared", () =>
+  withScript(`setsid ${RUN_STEP}`, async (run) => {
+    run.command.signal("SIGTERM");
+    await assertSpared(run);
+  }));
+
+test("a process of the same group is spared without a proof", () =>
+  withScript(`(env -i bash -c "$STEP" <&0 &); echo left; sleep 600`, async (run) => {
+    await printed(run, "left");
+    run.command.signal("SIGTERM");
+    await assertSpared(run);
+  }));
+
+test("the steps of a program that ends by itself are spared", () =>
+  withScript(`sleep 600 & echo ready $!; read`, async (run) => {
+    await run.command.write("\n");
+    await assertSpared(run);
+  }));
+
+test("with few permissions, a loss stops only the program", () =>
+  withScript(RUN_STEP, async (run) => {
+    await run.kv.deleteRange({ prefix: "raftkv/locks/" });
+    await until("the exit", () => processStat(run.command.pid) === null);
+    await assertSpared(run);
+  }, { permissions: ["-NRE", "--allow-run"] }));
+
+test("a reused id gets no signal", async () => {
+  await using other = new Program("cat", []);
+  sendIfSame({ ...processStat(other.pid)!, startTicks: 0 }, "SIGKILL");
+  await other.input("");
+  assertEquals((await other.ended).code, 0);
+});
