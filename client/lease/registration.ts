@@ -79,6 +79,8 @@ export class Registration implements AsyncDisposable {
   #generation = 0;
   /** The last write of the key. It counts in the store that took it, and in a restored one. */
   #written: Pick<StoredEntry, "createRevision" | "modRevision"> | null = null;
+  /** Whether a later write with the present lease may have been applied. */
+  #mayHaveWritten = false;
 
   /** Resolves once the key is in the store. */
   static async open(context: RegistrationContext, wanted: Wanted): Promise<Registration> {
@@ -209,6 +211,7 @@ export class Registration implements AsyncDisposable {
       ...this.#lifecycle.requestLimit,
     });
     if (last?.term.storeLost?.aborted) this.#written = null;
+    this.#mayHaveWritten = false;
     this.#generation = endpoints.stores.generation;
     const context = leases.contextOf(term);
     // Without a time limit, a renewal would wait for one silent node for half of a usual lease.
@@ -257,6 +260,8 @@ export class Registration implements AsyncDisposable {
     const isCreator = found !== null && found.createRevision === this.#written?.createRevision;
     // A restored store may have another lease with this id. Only the key shows that it is the same.
     if (generation !== this.#generation && !(hasLease && isCreator)) throw unprovenError();
+    // Stores without ids replace each other unnoticed. Another's key then shows that the lease is theirs.
+    if (hasLease && !isCreator && !this.#mayHaveWritten) throw unprovenError();
     this.#generation = generation;
     this.#lifecycle.failure = undefined;
     const value = this.#values.newest;
@@ -276,9 +281,11 @@ export class Registration implements AsyncDisposable {
     try {
       const { createRevision, revision } = await kv.put(this.key, value.raw, options);
       this.#written = { createRevision, modRevision: revision };
+      this.#mayHaveWritten = false;
       this.#values.onWritten(value);
       this.#lifecycle.onSuccess();
     } catch (error) {
+      this.#mayHaveWritten ||= error instanceof KvError && error.outcome === "unknown";
       const isRefused = error instanceof KvError && !mayPass(error);
       if (!isRefused || !this.#values.maybeRefuse(value, error) || value.isAbandoned) throw error;
       this.#valueChanged.abort();

@@ -358,6 +358,23 @@ storeTest("an empty store's key with the same revision and lease is foreign", as
   assertEquals([value, lease, modRevision], ["foreign", before.lease, before.modRevision]);
 });
 
+Deno.test("among stores without ids, a foreign key with the same lease is left alone", () =>
+  withStore(async (store) => {
+    const program = store.program();
+    const registration = await program.kv.register(KEY, "a");
+    const { lease } = (await program.kv.get(KEY))!;
+    program.process.pause(true);
+    store.replace();
+    const { kv } = store.program();
+    await kv.put("other", 1);
+    await kv.register(KEY, "foreign");
+    program.process.pause(false);
+    await store.until(() => isTaken(program));
+    await registration.close();
+    const found = await kv.get(KEY);
+    assertEquals([found?.value, found?.lease], ["foreign", lease]);
+  }, { versionMax: 4 }));
+
 storeTest("a client that closes in an empty store revokes its new leases alone", async (store) => {
   const program = store.program();
   await program.kv.register("services/b", "b");
