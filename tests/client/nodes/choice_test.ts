@@ -62,6 +62,25 @@ for (const fault of ["cutOff", "silence"] as const) {
   });
 }
 
+Deno.test("after a break, watches spread over the nodes, although one is quicker", async () => {
+  const chosen = [];
+  for (const chance of [0.2, 0.7]) {
+    const network = new FakeNetwork();
+    const { time, routes } = network;
+    routes[1]!.dialMs = 40;
+    const chances = [0];
+    await using kv = network.connect("WebSocket", { random: () => chances.pop() ?? chance });
+    void Array.fromAsync(kv.watch({ revision: 1 }));
+    await time.pass(100);
+    // As after a restart, the node needs a new connection.
+    routes[1]!.connections.clear();
+    network.cutOff(routes[0]!);
+    await time.pass(6_000);
+    chosen.push(network.watched);
+  }
+  assertEquals(chosen, [["n1", "n2"], ["n1", "n3"]]);
+});
+
 const NEAR = ["http://a:1", "http://b:1"];
 const FAR = ["http://c:1", "http://d:1", "http://e:1"];
 
