@@ -1,6 +1,7 @@
 // Opens nodes in this process.
 
-import { type NodeEvent, type RunningNode, startNode, type StartOptions } from "@raftkv/server";
+import type { NodeEvent, RunningNode, StartOptions } from "@raftkv/server";
+import { startEmbeddedNode } from "@raftkv/server/embedded/internal";
 import {
   connect,
   type ConnectedClient,
@@ -134,7 +135,8 @@ async function withNode<Store extends object>(
   const { config, wording } = setup;
   const { token = config.rootToken, timeoutMs, onError } = options;
   const { node, release } = await useNode(config, {
-    start: (onEvent) => startWith((start) => startNode(config, start), { ...setup, onEvent }),
+    start: (onEvent) =>
+      startWith((start) => startEmbeddedNode(config, start), { ...setup, onEvent }),
     onEvent: options.onEvent,
     isShared: options.isShared,
   });

@@ -52,7 +52,8 @@ const SERVER_ORDER: readonly string[] = [
     "service",
   ],
   ...["operations", "openapi", "membership", "listener", "websocket", "kv_connect"],
-  ...["etcd", "page", "http", "backups", "node", "backup_files.ts", "mod.ts", "internal.ts"],
+  ...["etcd", "page", "http", "backups", "node", "backup_files.ts"],
+  ...["mod.ts", "embedded.ts", "internal.ts"],
 ];
 
 /** The lower parts of `client/`. Each imports only those before it, and the others import any. */

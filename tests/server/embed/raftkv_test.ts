@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { connect } from "@raftkv/client";
+import { connect, KvError } from "@raftkv/client";
 import { type EmbeddedKv, RaftKV } from "@raftkv/embed";
 import { ConfigError, DirectoryInUseError } from "@raftkv/server";
 import { Ports } from "../../support/harness/ports.ts";
@@ -24,6 +24,32 @@ Deno.test("a node with an address serves others as well", async () => {
   await using other = connect({ endpoints: [kv.node.url] });
   await other.put("from", "elsewhere");
   assertEquals((await kv.get("from"))?.value, "elsewhere");
+});
+
+Deno.test("a client tells two stores apart as soon as they are open, also after a restart", async () => {
+  using files = new TemporaryDirectory();
+  for (let start = 0; start < 2; start++) {
+    await using stack = new AsyncDisposableStack();
+    const open = async (name: string) => {
+      const options = {
+        directory: `${files.path}/${name}`,
+        electionTimeoutMsMin: 60_000,
+        electionTimeoutMsMax: 120_000,
+      };
+      const { node } = stack.use(await RaftKV.open(options));
+      const health = await node.fetch(new Request(`${node.url}/health`));
+      assertEquals(health.headers.has("raftkv-store"), true);
+      return node;
+    };
+    const [a, b] = [await open("a"), await open("b")];
+    await using kv = connect({
+      endpoints: ["http://a", "http://b"],
+      discover: false,
+      fetch: (url, init) => (url.startsWith("http://a") ? a : b).fetch(new Request(url, init)),
+    });
+    const { code } = await assertRejects(() => kv.put("a", 1, { timeoutMs: 60_000 }), KvError);
+    assertEquals(code, "different_clusters");
+  }
 });
 
 Deno.test("three nodes in one process are a cluster, which outlives the one that leads", async () => {

@@ -1,0 +1,8 @@
+/**
+ * Runs a node for `@raftkv/embed`. These names are outside the promise of compatibility: any release may
+ * change them.
+ *
+ * @module
+ */
+
+export { startEmbeddedNode } from "./node/start_node.ts";
