@@ -64,8 +64,12 @@ async function openSite(flags: (site: InProcessCluster) => Record<string, string
   const [direct, proxy] = [stack.use(await relayTo(port)), stack.use(await relayTo(port))];
   const script = await bundle(new URL("./sockets_program.ts", import.meta.url));
   const endpoints = [`https://localhost:${direct.port}`];
-  const run = async ([runtime, ...args]: Command, options: Partial<ConnectOptions>, env = {}) => {
-    const call = `await globalThis.run(${JSON.stringify({ endpoints, ...options })});`;
+  const run = async (
+    [runtime, ...args]: Command,
+    { setUp = "", ...options }: Partial<ConnectOptions> & { readonly setUp?: string },
+    env = {},
+  ) => {
+    const call = `${setUp}; await globalThis.run(${JSON.stringify({ endpoints, ...options })});`;
     const path = site.files.write("program.mjs", `${script}\n${call}`);
     direct.connections = proxy.tunnels = 0;
     await using program = new Program(runtime, [...args, path], { env: { ...NO_PROXIES, ...env } });
@@ -121,6 +125,44 @@ for (const { name, tests, command, variable } of RUNTIMES) {
     assertEquals(direct.connections, name === "Deno" ? 2 : 1);
   });
 }
+
+/** Scripts that replace the global class by one that throws. */
+const MOCKS = [
+  `globalThis.WebSocket = new Proxy(WebSocket, { construct() { throw "mocked"; } })`,
+  `globalThis.WebSocket = class extends EventTarget { constructor() { throw "mocked"; } }`,
+];
+
+for (const { name, tests, command } of [RUNTIMES[0], RUNTIMES[2]]) {
+  tests.test(`in ${name}, a mock of WebSocket gets the dial`, async () => {
+    await using stage = await openSite();
+    for (const setUp of MOCKS) {
+      assertEquals([await stage.run(command, { setUp }), stage.direct.connections], ["mocked", 0]);
+    }
+  });
+}
+
+needs("node").test("in Node, a polyfill of WebSocket is no mock", async () => {
+  await using stage = await openSite();
+  const env = { NODE_EXTRA_CA_CERTS: stage.site.path("ca.crt") };
+  const polyfill = `class { constructor() { throw "used"; } ping() {} }`;
+  const asInNextJs = `Object.defineProperty(globalThis, "WebSocket", { get: () => ${polyfill} })`;
+  for (const setUp of [asInNextJs, `globalThis.WebSocket = ${polyfill}`]) {
+    assertEquals([await stage.run(["node"], { setUp }, env), stage.direct.connections], [
+      "done",
+      1,
+    ]);
+  }
+});
+
+needs("node").test("a runtime that calls itself Bun uses its class only without TLS", async () => {
+  await using stage = await openSite();
+  const env = { NODE_EXTRA_CA_CERTS: stage.site.path("ca.crt") };
+  const setUp = `globalThis.Bun = {}; ${MOCKS[1]};
+    Object.defineProperty(globalThis, "navigator", { value: { userAgent: "Bun/1.3" } })`;
+  assertEquals(await stage.run(["node"], { setUp }, env), "done");
+  const endpoints = [`http://localhost:${stage.direct.port}`];
+  assertEquals(await stage.run(["node"], { setUp, endpoints }, env), "mocked");
+});
 
 slow.test("in Deno, sockets follow the variables of a proxy", async () => {
   await using stage = await openSite();
