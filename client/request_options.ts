@@ -20,6 +20,8 @@ export interface RequestOptions {
 export interface LeaseRequestOptions extends RequestOptions {
   /** Ends the request like `signal`: in the next store, the id may be that of another client's lease. */
   readonly storeLost?: AbortSignal | undefined;
+  /** The lease's time to live in milliseconds, if the request is part of a renewal. */
+  readonly renewsTtlMs?: number;
 }
 
 /**

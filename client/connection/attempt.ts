@@ -103,6 +103,8 @@ export interface Attempt {
    * It then needs another connection.
    */
   readonly repeatsMs?: number | undefined;
+  /** Whether it renews a lease, so that this other connection may be the client's spare socket. */
+  readonly isRenewal?: boolean;
   /** Called if a socket carries it. The argument tells whether that has shown signs of life since. */
   readonly onSocket?: (isHeard: () => boolean) => void;
   /** Called if it waits at a node without a leader, and the endpoint has led to a node that has one. */

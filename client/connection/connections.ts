@@ -3,6 +3,7 @@
 // - A dial outlives the attempts that wait for it, and serves the next. Dials and silent sockets have time
 //   limits of their own (limits.ts).
 // - An attempt that is no longer needed leaves its connection open.
+// - Late renewals share one spare socket, on which they overtake the program's data.
 // - An idle client keeps no timer and no dial, and no socket that would keep its process alive.
 //
 // Each node has a channel (channel.ts), which prefers a WebSocket (socket_channel.ts) to HTTP
@@ -42,7 +43,12 @@ export class Connections {
   #isClosed = false;
 
   constructor(transport: Transport, context: ConnectionsContext) {
-    this.#context = { ...transport, ...context, onChange: () => this.#onChange() };
+    this.#context = {
+      ...transport,
+      ...context,
+      onChange: () => this.#onChange(),
+      closeSpares: () => this.#channels.forEach(([first]) => first!.closeSpare()),
+    };
     this.#timers = context.timers;
   }
 

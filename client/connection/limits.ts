@@ -9,6 +9,9 @@ export const KEEP_MS = 60_000;
 /** The time after which a dial or a ping is slow. The client then also tries HTTP. */
 export const SLOW_MS = 1_000;
 
+/** The shortest time for which the check of an idle socket delays HTTP. */
+export const CHECK_MS_MIN = 50;
+
 /**
  * The time for which the client waits for a node that no request needs. A silent node is dialed again at
  * this interval, since `fetch` does not tell a slow dial from a lost one.
@@ -18,7 +21,10 @@ export const PATIENCE_MS = 3_000;
 /** The time limit of a dial, as in gRPC. */
 export const DIAL_MS_MAX = 20_000;
 
-/** The time after which a silent socket is given up. So is a dial, if its node responds over HTTP. */
+/**
+ * The time after which a silent socket is given up. So is a dial, if its node responds over HTTP. A socket
+ * that was idle for as long is checked before its next use.
+ */
 export const SILENT_MS_MAX = DIAL_MS_MAX / 2;
 
 /** Whether a dial of this age must end, in a client that has been idle for this time. */

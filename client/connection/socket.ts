@@ -49,6 +49,11 @@ const FRAME_MESSAGES_MAX = 1_000;
  * at more than 1,572,864 bytes.
  */
 const FRAME_LENGTH_MAX = 520_000;
+/**
+ * The greatest length of a frame with several messages. A node responds only to whole frames, so on a slow
+ * link a long one makes it seem silent.
+ */
+const BATCH_LENGTH_MAX = 65_536;
 
 /** The options of a {@linkcode Socket}. */
 export interface SocketContext {
@@ -64,6 +69,8 @@ export interface SocketContext {
 export class Socket {
   /** Resolves when the connection is closed. */
   readonly closed: Promise<void>;
+  /** The time at which its dial began. */
+  readonly dialedMs: number;
   readonly #timers: Timers;
   readonly #onChange: () => void;
   readonly #socket: ClientSocket;
@@ -87,7 +94,7 @@ export class Socket {
   constructor(endpoint: string, { open, timers, onAnnounced, onChange }: SocketContext) {
     this.#timers = timers;
     this.#onChange = onChange;
-    this.#heardMs = this.#askedMs = timers.nowMs();
+    this.dialedMs = this.#heardMs = this.#askedMs = timers.nowMs();
     const socket = open(endpoint.replace(/^http/, "ws") + OPERATIONS.webSocket.path, PROTOCOL);
     this.#socket = socket;
     socket.addEventListener("message", ({ data }) => {
@@ -251,12 +258,13 @@ export class Socket {
     this.#onUse();
   }
 
-  /** Makes it keep the process alive just while it is busy. */
+  /** Makes it keep the process alive just while it is busy or doubted. */
   #onUse(): void {
     if (this.#state === "retired" && !this.isBusy) return this.close();
     if (this.#state !== "open") return;
-    if (this.#isReferenced !== this.isBusy) {
-      this.#isReferenced = this.isBusy;
+    const isNeeded = this.isBusy || this.#isDoubted;
+    if (this.#isReferenced !== isNeeded) {
+      this.#isReferenced = isNeeded;
       this.#socket.setReferenced?.(this.#isReferenced);
       this.#onChange();
     } else if (!this.#isReferenced) this.#onChange();
@@ -347,7 +355,7 @@ function framesOf(messages: readonly string[]): readonly string[][] {
     if (frame !== undefined && left >= 0 && frame.length < FRAME_MESSAGES_MAX) frame.push(message);
     else {
       frames.push([message]);
-      left = FRAME_LENGTH_MAX - message.length;
+      left = BATCH_LENGTH_MAX - message.length;
     }
   }
   return frames;

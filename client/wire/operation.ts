@@ -34,6 +34,8 @@ export interface Call<T> extends OperationRequest {
   readonly prefer: Preference;
   /** The kind of a request without a sequence number; a read if not given. */
   readonly kind?: "idempotent_write" | "admin";
+  /** The time to live of a lease in milliseconds, if the call is part of its renewal. */
+  readonly renewsTtlMs?: number;
   /** Called with the response that the caller gets, and its endpoint. */
   readonly onServed?: (endpoint: string, response: unknown) => void;
 }

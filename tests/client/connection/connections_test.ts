@@ -76,6 +76,19 @@ Deno.test("an idle socket that has died unnoticed takes no administrative reques
   }
 });
 
+Deno.test("a socket that was silent for ten seconds is checked before a write or a watch", async () => {
+  for (const isWatch of [false, true]) {
+    const network = keepingNetwork();
+    const { time } = network;
+    await using kv = network.connect("WebSocket");
+    await time.run(kv.put("a", 1));
+    await time.pass(10_000);
+    network.forget(network.routes[0]!);
+    await time.run<unknown>(isWatch ? kv.watch({ bookmarks: true }).next() : kv.put("a", 2));
+    assertLess(time.nowMs(), 10_100);
+  }
+});
+
 Deno.test("writes keep the order in which they began, from the start and after a pause", async () => {
   const network = keepingNetwork();
   const { time, cluster } = network;
