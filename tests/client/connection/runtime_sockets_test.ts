@@ -136,7 +136,10 @@ for (const { name, tests, command } of [RUNTIMES[0], RUNTIMES[2]]) {
   tests.test(`in ${name}, a mock of WebSocket gets the dial`, async () => {
     await using stage = await openSite();
     for (const setUp of MOCKS) {
-      assertEquals([await stage.run(command, { setUp }), stage.direct.connections], ["mocked", 0]);
+      assertEquals([await stage.run(command, { setUp, timeoutMs }), stage.direct.connections], [
+        "mocked",
+        0,
+      ]);
     }
   });
 }
@@ -161,7 +164,7 @@ needs("node").test("a runtime that calls itself Bun uses its class only without 
     Object.defineProperty(globalThis, "navigator", { value: { userAgent: "Bun/1.3" } })`;
   assertEquals(await stage.run(["node"], { setUp }, env), "done");
   const endpoints = [`http://localhost:${stage.direct.port}`];
-  assertEquals(await stage.run(["node"], { setUp, endpoints }, env), "mocked");
+  assertEquals(await stage.run(["node"], { setUp, endpoints, timeoutMs }, env), "mocked");
 });
 
 slow.test("in Deno, sockets follow the variables of a proxy", async () => {
