@@ -2,6 +2,7 @@
 
 const PERMISSIONS = ["read", "write", "net", "env", "run", "sys", "ffi"] as const;
 const TICKS_PER_SECOND = 100;
+const SIGTERM_BIT = 1 << 14;
 
 /** The fields of `/proc/PID/stat`. Times are in clock ticks. */
 export interface ProcessStat {
@@ -12,6 +13,7 @@ export interface ProcessStat {
   readonly session: number;
   readonly hasTerminal: boolean;
   readonly isSuspended: boolean;
+  readonly catchesSigterm: boolean;
   readonly hasEnded: boolean;
   readonly cpuTicks: number;
   readonly endedChildrenCpuTicks: number;
@@ -40,6 +42,7 @@ export function processStat(pid: number | "self"): ProcessStat | null {
     session: field(6),
     hasTerminal: field(7) !== 0,
     isSuspended: state === "T",
+    catchesSigterm: (field(34) & SIGTERM_BIT) !== 0,
     // A process also shows as a zombie while other threads outlive its first.
     hasEnded: state === "Z" && field(20) <= 1,
     cpuTicks: field(14) + field(15),

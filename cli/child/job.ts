@@ -6,10 +6,12 @@ import { onAbort } from "../stop_signal.ts";
 import { identityOf, sendIfSame, trackDescendants } from "./descendants.ts";
 
 const POLL_MS_MIN = 10;
-const POLL_MS_MAX = 500;
+const POLL_MS_MAX = 250;
 const LONG_WAIT_MS = 3_000;
 /** A trap can start a process this long before we notice the same signal. */
-const SIGNAL_DELAY_TICKS = 5;
+const DELAY_TICKS = 5;
+/** The same on a busy machine. */
+const DELAY_TICKS_MAX = 100;
 
 interface StopOptions {
   /** Sends SIGTERM to the program alone. */
@@ -27,8 +29,8 @@ export class Job {
   /** The identities of the steps that have got SIGTERM. */
   readonly #signalled = new Set<string>();
   #groupCheck = Promise.resolve();
-  /** The time of the first request to stop. */
-  #stopTicks: number | undefined;
+  /** The earliest time at which the first request to stop may have been sent. */
+  #stopTicks = Infinity;
 
   constructor(child: Deno.ChildProcess, mark: string) {
     this.#pid = child.pid;
@@ -38,20 +40,24 @@ export class Job {
 
   /** Handles a SIGTERM for this process, which the steps in its group may have got too. */
   onSigterm(isForGroup: Promise<boolean>): void {
-    const sentTicks = nowTicks() - SIGNAL_DELAY_TICKS;
-    this.#stopTicks ??= sentTicks;
+    const noticedTicks = nowTicks();
     const ownGroup = processStat("self")?.group;
-    const members = this.scan().filter((each) =>
-      each.group === ownGroup && each.startTicks < sentTicks
-    );
+    const members = this.scan().filter(({ group }) => group === ownGroup);
+    this.#stopTicks = Math.min(this.#stopTicks, noticedTicks - DELAY_TICKS);
     this.#groupCheck = isForGroup.then((isForAll) => {
-      if (isForAll) members.forEach((each) => this.#signalled.add(identityOf(each)));
+      if (!isForAll) return;
+      for (const each of members) {
+        // A process that lives without a handler has hardly got the signal.
+        const delayTicks = each.catchesSigterm ? DELAY_TICKS : DELAY_TICKS_MAX;
+        if (each.startTicks < noticedTicks - delayTicks) this.#signalled.add(identityOf(each));
+        else this.#stopTicks = Math.min(this.#stopTicks, each.startTicks);
+      }
     });
   }
 
   /** Stops the program, and then the steps that it leaves behind. Resolves when none is left. */
   async stop({ terminate, lost, onLongWait }: StopOptions): Promise<void> {
-    const stopTicks = this.#stopTicks ??= nowTicks() - SIGNAL_DELAY_TICKS;
+    this.#stopTicks = Math.min(this.#stopTicks, nowTicks() - DELAY_TICKS);
     let processes = this.scan();
     // After a loss, a visible program gets its signal along with its steps.
     if (!lost.aborted || !processes.some(({ pid }) => pid === this.#pid)) terminate();
@@ -66,7 +72,7 @@ export class Job {
       await pause(pollMs, ended.aborted ? new AbortController().signal : ended);
       await this.#groupCheck;
       processes = this.scan();
-      if (ended.aborted || lost.aborted) this.#terminateLeftBehind(processes, stopTicks);
+      if (ended.aborted || lost.aborted) this.#terminateLeftBehind(processes);
       // A suspended process would never act on its signal.
       for (const each of processes) if (each.isSuspended) sendIfSame(each, "SIGCONT");
       emptyScans = ended.aborted && processes.length === 0 ? emptyScans + 1 : 0;
@@ -75,10 +81,10 @@ export class Job {
     clearTimeout(timer);
   }
 
-  #terminateLeftBehind(processes: readonly ProcessStat[], stopTicks: number): void {
+  #terminateLeftBehind(processes: readonly ProcessStat[]): void {
     const pids = new Set(processes.map(({ pid }) => pid));
     for (const each of processes) {
-      const mayBeCleanUp = each.startTicks >= stopTicks && pids.has(each.parent);
+      const mayBeCleanUp = each.startTicks >= this.#stopTicks && pids.has(each.parent);
       if (!mayBeCleanUp && !this.#signalled.has(identityOf(each))) this.#terminate(each);
     }
   }

@@ -150,6 +150,14 @@ test("a step is left to its program until the lock is lost", () =>
     assertEquals((await run.command.ended).code, 1);
   }));
 
+test("a loss also reaches a step that has started during the wait", () =>
+  withScript(`trap '${RUN_STEP}' TERM; sleep 600 & echo ready $!; wait`, async (run) => {
+    run.command.signal("SIGTERM");
+    await printed(run, "\nready");
+    await run.kv.deleteRange({ prefix: "raftkv/locks/" });
+    await printed(run, "TERM");
+  }));
+
 test("a daemon is spared", () =>
   withScript(`setsid ${RUN_STEP}`, async (run) => {
     run.command.signal("SIGTERM");
