@@ -1,4 +1,4 @@
-// The reasons of `/readyz` while the members change.
+// The reasons of `/readyz` while the members change, or the node stops.
 
 import { assertEquals } from "@std/assert";
 import type { Configuration, NodeId } from "@raftkv/core/raft";
@@ -29,4 +29,11 @@ Deno.test("a member that is added stays ready during its promotion", async () =>
   const waiting = { learners: [NEW], candidates: [{ id: NEW, replaces: null }] };
   assertEquals(await reasonOf(NEW, waiting), undefined);
   assertEquals(await reasonOf(NEW, { voters: [...OLD, NEW], votersOutgoing: OLD }), undefined);
+});
+
+Deno.test("a node that begins to stop while its read waits is not ready", async () => {
+  const node = new FakeService();
+  const reason = whyNotReady(node);
+  Object.assign(node, { isStopping: true });
+  assertEquals(await reason, "stopping");
 });
