@@ -5,7 +5,7 @@ import { encodeConfiguration } from "../codec/configuration_codec.ts";
 import { type Configuration, isJoint } from "./configuration.ts";
 import { entrySizeBytes, type ProposalId } from "./entry.ts";
 import { indexAfter, type LogPosition, type NodeId } from "./ids.ts";
-import { appendEntry, hasCommittedInTerm, sendHeartbeat, trackMembers } from "./leader.ts";
+import { appendEntry, hasCommittedInTerm, retire, sendHeartbeat, trackMembers } from "./leader.ts";
 import { isSuccessorId } from "./member_name.ts";
 import {
   leaveJoint,
@@ -17,7 +17,6 @@ import {
 } from "./membership.ts";
 import type { Progress } from "./progress.ts";
 import { majorityOf } from "./quorum.ts";
-import { stepDown } from "./roles.ts";
 import { snapshotIndexOf } from "./snapshot_demand.ts";
 import { CAUGHT_UP_ENTRIES, isRecentlyActive, type LeaderState, type NodeState } from "./state.ts";
 
@@ -84,7 +83,7 @@ export function advanceChange<Token>(state: NodeState<Token>): void {
   }
   forgetRemoved(state, role);
   if (!configuration.voters.includes(state.id)) {
-    retire(state, role);
+    retire(state, role, "not_a_voter");
     return;
   }
   if (role.transfer !== null) return;
@@ -209,16 +208,4 @@ function forgetRemoved(state: NodeState<unknown>, leader: LeaderState<unknown>):
     sendHeartbeat(state, leader, progress);
     leader.progress.delete(id);
   }
-}
-
-/** Steps down after the leader's removal, for the nearest voter with the longest log (thesis §4.2.2). */
-function retire<Token>(state: NodeState<Token>, leader: LeaderState<Token>): void {
-  const [successor] = [...leader.progress.values()]
-    .filter(({ id }) => state.configuration.voters.includes(id))
-    .sort((a, b) => b.matchIndex - a.matchIndex || a.roundTripMs - b.roundTripMs);
-  if (successor !== undefined) {
-    sendHeartbeat(state, leader, successor);
-    state.outbox.send(successor.id, { type: "timeout_now", term: state.term });
-  }
-  stepDown(state, "not_a_voter");
 }

@@ -20,8 +20,9 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
   "nowMs",
   "wallMs",
   "systemMs",
-  // This only affects when a campaign is repeated, and the search tries every order of timers.
+  // These only affect when a campaign begins, and the search tries every order of timers.
   "campaigns",
+  "isDeposed",
   // Lease reads are off. The simulator tests them under wrong clocks.
   "lease",
   "leaseUntilMs",

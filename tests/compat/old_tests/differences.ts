@@ -51,6 +51,18 @@ export const DIFFERENCES: readonly Difference[] = [
       "7b6b5809:tests/client/package_test.ts": ["the client is under 133 KB when minified"],
     },
   },
+  {
+    kind: "detail that no program can rely on",
+    reason:
+      "Followers waited for a leader that had stepped down. In today's copies, one is asked to " +
+      "take over, and another grants that leader a pre-vote.",
+    tests: {
+      "7b6b5809:tests/core/raft/scenarios_test.ts": [
+        "the scenario leader_disk_hangs.txt plays as written",
+        "the scenario single_server_bug.txt plays as written",
+      ],
+    },
+  },
 ];
 
 /** Returns the names of the tests of `COMMIT:PATH` that may differ. */

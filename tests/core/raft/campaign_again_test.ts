@@ -5,6 +5,7 @@ import {
   heartbeat,
   preVote,
   preVoteRequest,
+  rejected,
   vote,
   voteRequest,
 } from "../../support/harness/raft_messages.ts";
@@ -165,4 +166,41 @@ Deno.test("a pre-candidate that became a follower campaigns again as soon as aft
   const harness = preCandidate("n3").receive("n2", preVoteRequest(4, [3, 2]));
   assertLessOrEqual(waitMsMax(harness), 400);
   assertEquals(harness.wait(400).node.role, "pre_candidate");
+});
+
+/** A leader of term 2 that n2 has just told of term 3. */
+function deposed(prepare: (harness: RaftHarness) => unknown = () => {}): RaftHarness {
+  const harness = new RaftHarness({ term: 1 }).becomeLeader().sync();
+  prepare(harness);
+  return harness.receive("n2", rejected(3, { index: 0, hint: [0, 0] }));
+}
+
+// [E-22]
+Deno.test("a deposed leader campaigns one sync after its own, even if it has voted", () => {
+  const voted = deposed().receive("n2", voteRequest(3, [1, 2])).syncOnce();
+  for (const harness of [deposed(), voted]) {
+    assertEquals(harness.wait(100).sync().wait(95).node.role, "follower");
+    assertEquals(harness.wait(10).node.role, "pre_candidate");
+  }
+});
+
+// [E-22]
+Deno.test("a deposed leader waits for a successor that it has chosen or heard", () => {
+  const chosen = deposed(({ node }) => node.transferLeadership("n2" as NodeId));
+  for (const harness of [chosen, deposed().receive("n2", heartbeat(3))]) {
+    assertEquals(harness.sync().wait(950).node.role, "follower");
+  }
+});
+
+// [E-23] [Q-9]
+Deno.test("a follower grants its own leader a pre-vote for a later term, unless its vote is leased", () => {
+  const ask = (from: string, term: number, timing = {}) => {
+    const harness = new RaftHarness({ term: 3, timing }).receive("n2", heartbeat(3)).quiet();
+    harness.receive(from, preVoteRequest(term, [0, 0]));
+    return [harness.sent[0]?.message, harness.node.leaderId as string | null];
+  };
+  assertEquals(ask("n2", 4), [preVote(4, true), null]);
+  assertEquals(ask("n2", 4, { leaseDriftMs: 100 }), [preVote(3, false), null]);
+  assertEquals(ask("n2", 3), [preVote(3, false), "n2"]);
+  assertEquals(ask("n3", 4), [preVote(3, false), "n2"]);
 });

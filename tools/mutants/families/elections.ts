@@ -275,7 +275,7 @@ export const ELECTIONS: readonly Mutant[] = [
   {
     row: "E-10",
     bug: "the wait after a vote that was split does not grow",
-    file: "core/raft/election.ts",
+    file: "core/raft/roles.ts",
     anchor: "heartbeatMs / 20 * 4 ** state.campaigns",
     replacement: "heartbeatMs / 20",
     killer: {

@@ -110,7 +110,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
     row: "M12",
     bug: "a leader that removed itself leads on",
     file: "core/raft/membership_change.ts",
-    anchor: "    retire(state, role);\n    return;\n",
+    anchor: '    retire(state, role, "not_a_voter");\n    return;\n',
     replacement: "    return;\n",
     killer: { harness: "sim", seeds: 50, rules: ["I17"] },
   },
@@ -162,7 +162,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
   {
     row: "own 4",
     bug: "a leader that removed itself hands over to a learner",
-    file: "core/raft/membership_change.ts",
+    file: "core/raft/leader.ts",
     anchor: ".filter(({ id }) => state.configuration.voters.includes(id))\n",
     replacement: "",
     killer: {
@@ -174,7 +174,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
   {
     row: "own 5",
     bug: "a leader that removed itself hands over to the voter that is furthest behind",
-    file: "core/raft/membership_change.ts",
+    file: "core/raft/leader.ts",
     anchor: "b.matchIndex - a.matchIndex ||",
     replacement: "a.matchIndex - b.matchIndex ||",
     killer: {

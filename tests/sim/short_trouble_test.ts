@@ -1,0 +1,97 @@
+// The virtual time that writes wait after a pause or a stall has ended.
+
+import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
+import { ADAPTIVE_TIMING } from "@raftkv/core/raft";
+import { heavy } from "../support/heavy.ts";
+import { type Setup, TroubledCluster } from "./troubled_cluster.ts";
+
+const TIMINGS = [ADAPTIVE_TIMING, { ...ADAPTIVE_TIMING, leaseDriftMs: 100 }];
+
+function* setupsOf(sizes: readonly number[], seed: number): Generator<Setup> {
+  for (const size of sizes) {
+    for (const timing of TIMINGS) {
+      for (const syncMs of [1, 50, 200]) yield { seed: seed++, size, timing, syncMs };
+    }
+  }
+}
+
+/**
+ * Allows a heartbeat and eight syncs: two for a campaign that fails, two for its voters, and two each for
+ * the next election and the write. Leases add their length, and the pause before a repeated pre-vote.
+ */
+function limitMsOf({ size, timing, syncMs }: Setup): number {
+  const { heartbeatMs, electionTimeoutMsMin, leaseDriftMs } = timing;
+  const isLeased = leaseDriftMs !== undefined && size > 1;
+  return heartbeatMs + 8 * syncMs + (isLeased ? electionTimeoutMsMin + 4 * heartbeatMs : 0);
+}
+
+function assertWritesGoOn(cluster: TroubledCluster, setup: Setup): void {
+  const waitMs = cluster.longestWriteMs(cluster.nodes[0]!.id);
+  assertLessOrEqual(waitMs, limitMsOf(setup), `${waitMs} ms with ${JSON.stringify(setup)}`);
+}
+
+/** Pauses the leader until a follower has spent this time on its vote. */
+function pauseIntoElection(cluster: TroubledCluster, voteMs: number): void {
+  cluster.suffer("pause", () => {
+    const hasCandidate = () => cluster.nodes.some((node) => node.status()?.role === "candidate");
+    cluster.runUntil("a follower campaigns", hasCandidate);
+    cluster.runFor(voteMs);
+  });
+}
+
+for (const trouble of ["pause", "leader's disk", "all disks"] as const) {
+  // [E-13] [E-22] [E-23]
+  heavy.test(`writes go on when the trouble ends: ${trouble}`, () => {
+    for (const durationMs of [500, 1_300, 2_500]) {
+      for (const setup of setupsOf([1, 3, 5], durationMs)) {
+        const cluster = new TroubledCluster(setup);
+        cluster.suffer(trouble, () => cluster.writeFor(durationMs));
+        assertWritesGoOn(cluster, setup);
+      }
+    }
+  });
+}
+
+// [E-22] [E-23]
+heavy.test("writes go on when a leader resumes in the middle of an election", () => {
+  for (const [seed, syncs] of [0, 0.7, 1.5].entries()) {
+    for (const setup of setupsOf([3, 5], seed)) {
+      const cluster = new TroubledCluster(setup);
+      pauseIntoElection(cluster, syncs * setup.syncMs);
+      assertWritesGoOn(cluster, setup);
+    }
+  }
+});
+
+// [E-13] [E-22]
+heavy.test("a leader whose disk stays slow costs one election, which another node wins", () => {
+  for (const slowMs of [2_200, 4_000]) {
+    for (const setup of setupsOf([3], slowMs)) {
+      const cluster = new TroubledCluster(setup);
+      const slow = cluster.leaders()[0]!;
+      cluster.syncsMs.set(slow.id, slowMs);
+      cluster.writeFor(15_000);
+      const { id, term } = cluster.leaders()[0]!;
+      assertEquals([id === slow.id, term - slow.term], [false, 1], JSON.stringify(setup));
+    }
+  }
+});
+
+// [E-22]
+Deno.test("a deposed leader that is cut off keeps its term, and asks at a constant rate", () => {
+  const cluster = new TroubledCluster({ seed: 1, size: 3, timing: ADAPTIVE_TIMING, syncMs: 50 });
+  const former = cluster.node(cluster.runUntilLed());
+  pauseIntoElection(cluster, 0);
+  cluster.runUntil("the leader is deposed", () => !former.isLeader);
+  cluster.isolate(former.id);
+  const { term } = former.status()!;
+  const send = cluster.network.send.bind(cluster.network);
+  let count = 0;
+  cluster.network.send = (from, to, bytes) => {
+    if (from === former.id) count++;
+    send(from, to, bytes);
+  };
+  cluster.runFor(10_000);
+  assertEquals(former.status()!.term, term);
+  assert(count > 0 && count <= 100, `${count} messages to two peers`);
+});
