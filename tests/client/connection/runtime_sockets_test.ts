@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { assert, assertEquals, assertLess, assertMatch } from "@std/assert";
 import type { ConnectOptions } from "@raftkv/client";
-import { IDLE_MS } from "../../../client/connection/limits.ts";
+import { IDLE_MS, KEEP_MS } from "../../../client/connection/limits.ts";
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { Program } from "../../support/harness/program.ts";
 import { heavy } from "../../support/heavy.ts";
@@ -143,6 +143,53 @@ for (const { name, tests, command } of [RUNTIMES[0], RUNTIMES[2]]) {
     }
   });
 }
+
+for (const { name, tests, command } of RUNTIMES.slice(1)) {
+  tests.test(`in ${name}, an interceptor of undici gets the requests`, async () => {
+    await using stage = await openSite();
+    // Node installs its dispatcher when it loads the classes of fetch.
+    const setUp = `new Response();
+      for (const version of [1, 2]) {
+        const key = Symbol.for("undici.globalDispatcher." + version);
+        globalThis[key] &&= globalThis[key].compose(() => (request, handler) => {
+          console.log("intercepted");
+          process.exit();
+        });
+      }`;
+    const env = { NODE_EXTRA_CA_CERTS: stage.site.path("ca.crt") };
+    const printed = await stage.run(command, { setUp, timeoutMs }, env);
+    assertEquals([printed, stage.direct.connections], ["intercepted", 0]);
+  });
+}
+
+heavy.test("in the scope of a page, an idle socket stays open until its own timer ends it", async () => {
+  await using site = new InProcessCluster();
+  const { url } = await site.start({ data: ":memory:" });
+  const sockets: WebSocket[] = [];
+  const kept = Promise.withResolvers<() => void>();
+  const scope = { fetch, run: (_: ConnectOptions) => Promise.resolve() };
+  const globals = {
+    globalThis: scope,
+    console: { log: (outcome: string) => assertEquals(outcome, "done") },
+    WebSocket: class extends WebSocket {
+      readonly number = sockets.push(this);
+    },
+    setTimeout(ring: () => void, delayMs: number) {
+      if (delayMs === KEEP_MS - IDLE_MS) kept.resolve(ring);
+      return delayMs <= IDLE_MS ? setTimeout(ring, delayMs) : { unref() {} };
+    },
+  };
+  const script = await bundle(new URL("./sockets_program.ts", import.meta.url));
+  new Function(...Object.keys(globals), script)(...Object.values(globals));
+  await scope.run({ endpoints: [url], timeoutMs });
+  const socket = sockets.at(-1)!;
+  const closed = once(socket, "close");
+  const ring = await Promise.race([kept.promise, closed.then(() => null)]);
+  assertEquals(socket.readyState, WebSocket.OPEN);
+  ring!();
+  assertEquals(socket.readyState, WebSocket.CLOSING);
+  await closed;
+});
 
 needs("node").test("in Node, a polyfill of WebSocket is no mock", async () => {
   await using stage = await openSite();

@@ -153,3 +153,52 @@ Deno.test("the URL of a member is not dialed again for a leader", async () => {
   await network.time.pass(20_000);
   assertEquals(network.sockets, 1);
 });
+
+const RENEWAL = { timeoutMs: 20_000, renewsTtlMs: 3_000 };
+
+Deno.test("late renewals at a slow node share one spare socket, for as long as it is slow", async () => {
+  await using site = await behindProxy();
+  const { network, time, kv } = site;
+  network.set({ responseMs: 4_000 });
+  for (let round = 0; round < 3; round++) {
+    await time.run(Promise.all(Array.from({ length: 10 }, () => kv.get("a", RENEWAL))));
+  }
+  assertEquals(network.dials, 2);
+});
+
+for (const fault of ["cutOff", "forget"] as const) {
+  Deno.test(`a spare socket that cannot serve is replaced (${fault})`, async () => {
+    await using site = await behindProxy();
+    const { network, time, route, kv } = site;
+    void Array.fromAsync(kv.watch({ revision: 1 }));
+    route.responseMs = Infinity;
+    await time.run(kv.get("a", RENEWAL));
+    network[fault](network.routes[1]!);
+    await time.pass(fault === "forget" ? 10_000 : 100);
+    const startMs = time.nowMs();
+    await time.run(kv.get("a", RENEWAL));
+    assertLess(time.nowMs() - startMs, 1_100);
+    assertEquals(network.routes[1]!.connections.size, 0);
+  });
+}
+
+Deno.test("a renewal leaves a frozen node, although the spare socket's dial goes there too", async () => {
+  const network = new FakeNetwork();
+  const { time, cluster, routes } = network;
+  const webSocket = () => network.openSocket(`${cluster.urls[network.sockets < 2 ? 0 : 1]}/`);
+  await using kv = network.connect("WebSocket", { endpoints: [BALANCER], webSocket });
+  await time.run(kv.put("a", 0));
+  network.silence(routes[0]!);
+  await time.run(kv.get("a", RENEWAL));
+  assertLess(time.nowMs(), 3_000);
+});
+
+Deno.test("a renewal leaves a node that is cut off, although the spare socket leads there too", async () => {
+  await using site = await behindProxy();
+  const { network, time, route, kv } = site;
+  const stuck = [route, network.routes[1]!];
+  for (const each of stuck) each.responseMs = Infinity;
+  time.after(1_200, () => stuck.forEach((each) => network.cutOff(each)));
+  await time.run(kv.get("a", RENEWAL));
+  assertLess(time.nowMs(), 2_000);
+});

@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { joined, OPCODES } from "../../../client/connection/frames.ts";
+import { encodeFrame, joined, OPCODES } from "../../../client/connection/frames.ts";
 import { TcpWebSocket } from "../../../client/connection/tcp_web_socket.ts";
 import { until } from "../../support/harness/until.ts";
 
@@ -125,3 +125,19 @@ for (const [name, bytes] of Object.entries(ENDINGS)) {
     assert(written.length === 1 && unmasked(written[0]!)[0] === OPCODES.close);
   });
 }
+
+Deno.test("a sent frame has its length in the shortest form that holds it", () => {
+  const heads = [
+    [125, [0xfd]],
+    [126, [0xfe, 0, 126]],
+    [65_535, [0xfe, 255, 255]],
+    [65_536, [0xff, 0, 0, 0, 0, 0, 1, 0, 0]],
+  ] as const;
+  for (const [length, head] of heads) {
+    const frame = encodeFrame(OPCODES.text, new Uint8Array(length).fill(7));
+    const rest = frame.subarray(1 + head.length);
+    assertEquals([...frame.subarray(0, 1 + head.length)], [0x81, ...head]);
+    assertEquals(rest.length, 4 + length);
+    assert(rest.subarray(4).every((byte, at) => (byte ^ rest[at % 4]!) === 7));
+  }
+});

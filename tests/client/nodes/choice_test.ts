@@ -81,6 +81,24 @@ Deno.test("after a break, watches spread over the nodes, although one is quicker
   assertEquals(chosen, [["n1", "n2"], ["n1", "n3"]]);
 });
 
+Deno.test("a watch moves to a learned node only if no given one has a leader", async () => {
+  for (const [cutOff, expected] of [[1, "n2"], [2, "n3"]] as const) {
+    const network = new FakeNetwork();
+    const { time, routes, cluster } = network;
+    const endpoints = cluster.urls.slice(0, 2);
+    await using kv = network.connect("WebSocket", { endpoints, discover: true });
+    void Array.fromAsync(kv.watch({ revision: 1 }));
+    await time.pass(100);
+    assertEquals(kv.endpoints, cluster.urls);
+    // The learned node responds first.
+    routes[1]!.connections.clear();
+    routes[1]!.dialMs = 500;
+    routes.slice(0, cutOff).forEach((route) => network.cutOff(route));
+    await time.pass(6_000);
+    assertEquals(network.watched, ["n1", expected]);
+  }
+});
+
 const NEAR = ["http://a:1", "http://b:1"];
 const FAR = ["http://c:1", "http://d:1", "http://e:1"];
 

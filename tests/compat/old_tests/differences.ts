@@ -49,6 +49,7 @@ export const DIFFERENCES: readonly Difference[] = [
     reason: "The size of the client's code, which grows with its features.",
     tests: {
       "7b6b5809:tests/client/package_test.ts": ["the client is under 133 KB when minified"],
+      "92b887b7:tests/client/package/package_test.ts": ["the client is under 152 KB when minified"],
     },
   },
   {
