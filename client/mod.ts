@@ -96,7 +96,7 @@ export type {
   WatchOptions,
 } from "./watch/watch_event.ts";
 export type { Fetch } from "./connection/http.ts";
-export type { TlsOptions } from "./connection/tls_options.ts";
+export type { TlsOptions } from "./runtime/tls_options.ts";
 export type { RequestOptions } from "./request_options.ts";
 export type { OpenSocket, SocketLike } from "./connection/socket.ts";
 export type { Auth, CertificateOptions, TokenOptions } from "./auth.ts";

@@ -9,7 +9,7 @@ import type { RequestOptions } from "./request_options.ts";
 import { revisionOf, type Seen } from "./txn/compare.ts";
 import type { Selection } from "./txn/selection.ts";
 import type { OpenSocket } from "./connection/socket.ts";
-import type { TlsOptions } from "./connection/tls_options.ts";
+import type { TlsOptions } from "./runtime/tls_options.ts";
 import type { Timers } from "./time/timers.ts";
 import type { Storable } from "./txn/value.ts";
 import type { Lifetime } from "./txn/txn_operation.ts";

@@ -5,8 +5,12 @@
 
 import { ApiError } from "@raftkv/core/api";
 import type { ConnectOptions } from "@raftkv/client";
-import { type Lookups, systemLookups } from "@raftkv/client/lookups/internal";
-import { runtimeSockets } from "@raftkv/client/sockets/internal";
+import {
+  denoSockets,
+  fetchLookups,
+  type Lookups,
+  sendingOnce,
+} from "@raftkv/client/runtime/internal";
 import { explainTlsFailure } from "@raftkv/server/credentials";
 import { type DirectWay, directWay, isLoopback } from "@raftkv/server/direct";
 import { saysRefused } from "../failures.ts";
@@ -74,10 +78,9 @@ export function clientTransport(
   return {
     token: host.token,
     fetch: send,
-    // Deno streams a blob, and cannot send a stream again when a connection breaks.
-    fetchOnce: (url, init) => send(url, { ...init, body: new Blob([init.body as BlobPart ?? ""]) }),
-    webSocket: runtimeSockets(host.tls, (url) => connections.to(url)),
-    lookups: systemLookups,
+    fetchOnce: sendingOnce(send),
+    webSocket: denoSockets(host.tls, (url) => connections.to(url)),
+    lookups: fetchLookups,
     onClose: () => Promise.resolve(connections.close()),
   };
 }

@@ -7,15 +7,14 @@
 // - An idle client keeps no timer and no dial, and no socket that would keep its process alive.
 //
 // Each node has a channel (channel.ts), which prefers a WebSocket (socket_channel.ts) to HTTP
-// (http_channel.ts). runtime_sockets.ts says how a runtime opens one. Nothing in this folder
+// (http_channel.ts). ../runtime/ opens them. Nothing in this folder
 // retries a request or chooses a node.
 
 import type { Timers } from "../time/timers.ts";
 import type { Attempt, AttemptResult } from "./attempt.ts";
-import { Channel, type ChannelContext } from "./channel.ts";
+import { Channel, type ChannelContext, type Transport } from "./channel.ts";
 import type { Fetch } from "./http.ts";
 import { IDLE_MS, SLOW_MS } from "./limits.ts";
-import type { Transport } from "./transport.ts";
 import type { OpenWatch } from "./watch_stream.ts";
 
 /** The options of {@linkcode Connections}. */

@@ -14,7 +14,7 @@ import {
   serverMsOf,
   unrecognized,
 } from "./attempt.ts";
-import { classifyNetworkError } from "./network_failure.ts";
+import { classifyNetworkError } from "../wire/network_failure.ts";
 import { afterResending } from "./resending.ts";
 
 /** The part of `fetch` that the client uses; any implementation will do. */

@@ -1,7 +1,7 @@
 // Keeps `not_applied` certain although a `fetch` may send a request twice. When a reused connection
-// breaks, Deno and browsers send the request again, and report only the outcome of the second copy.
+// breaks, some runtimes send the request again, and report only the outcome of the second copy.
 //
-// `sending_once.ts` avoids that where it can. Elsewhere a failure says nothing about the first copy, unless
+// `fetchOnce` avoids that where it can. Elsewhere a failure says nothing about the first copy, unless
 // both copies must have the same outcome.
 
 import type { FailureCode } from "@raftkv/core/api";

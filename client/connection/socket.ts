@@ -112,7 +112,7 @@ export class Socket {
         resolve();
       };
       socket.addEventListener("close", onEnded);
-      // In Node 22, no close event follows a failed dial.
+      // In some runtimes, no close event follows a failed dial.
       socket.addEventListener("error", onEnded);
     });
   }

@@ -4,7 +4,7 @@ import { isFailureBody, isWatchMessage, parseJson } from "../wire/response_check
 import type { Fetch } from "./http.ts";
 import { type AttemptFailure, type AttemptResult, noResponse, unrecognized } from "./attempt.ts";
 import type { HttpChannel } from "./http_channel.ts";
-import { classifyNetworkError } from "./network_failure.ts";
+import { classifyNetworkError } from "../wire/network_failure.ts";
 import { httpRequestOf } from "../wire/operation.ts";
 import { sourceOf } from "../wire/response_source.ts";
 import type { WatchMessage } from "../wire/watch_message.ts";

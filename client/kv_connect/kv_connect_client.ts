@@ -19,7 +19,7 @@ import { Requester } from "../request/requester.ts";
 import { hasShape, isStream } from "../wire/response_checks.ts";
 import { backoffMs } from "../time/backoff.ts";
 import { systemTimers, type Timers } from "../time/timers.ts";
-import { transportOf } from "../connection/transport.ts";
+import { transportOf } from "../runtime/transport.ts";
 import { isBytes } from "../wire/raw_json.ts";
 import { KvError } from "../kv_error.ts";
 import type { ConnectOptions } from "../options.ts";

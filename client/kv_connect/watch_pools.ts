@@ -2,8 +2,8 @@
 // so only the first few use the client's usual `fetch`, and further ones share HTTP/2 connections.
 
 import type { Fetch } from "../connection/http.ts";
-import { transportOf, type TransportOptions } from "../connection/transport.ts";
-import { http2Fetch } from "./http2_fetch.ts";
+import { transportOf, type TransportOptions } from "../runtime/transport.ts";
+import { http2Fetch } from "../runtime/choice.ts";
 
 /** The connections of some watches. */
 export interface Pool {

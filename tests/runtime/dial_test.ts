@@ -57,7 +57,7 @@ needs(NETWORK_NAMESPACES).test(
     const args = ["--net", "--mount", "sh", "-ec", lines, Deno.execPath(), resolver, script];
     const running = Number(await runOrThrow("unshare", args, { env: { NO_PROXY: "*" } }));
     assertFault(running > 1, {
-      "client/connection/lookups.ts": "Deno needs no lookup of the client's own",
+      "client/runtime/deno_lookups.ts": "Deno needs no lookup of the client's own",
       "server/host/system_network.ts": "fetch needs no shared lookup beside it",
     });
   },

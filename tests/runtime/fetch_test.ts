@@ -61,7 +61,7 @@ Deno.test("fetch sends a POST again when a reused connection breaks", async () =
   await (await fetch(server.url, { method: "POST", body: "first", client })).bytes();
   await fetch(server.url, { method: "POST", body: "second", client }).catch(() => {});
   assertFault(copies > 1, {
-    "client/connection/sending_once.ts": "Deno needs no Blob as the body",
+    "client/runtime/deno.ts": "Deno needs no Blob as the body",
   });
 });
 
@@ -87,7 +87,7 @@ Deno.test("fetch keeps an HTTP/2 connection whose server has never answered", as
   }
   assertFault(used.size === 1, {
     "cli/connect/client_transport.ts": "connections with TLS may use HTTP/2",
-    "client/connection/transport.ts": "one reason less for HTTP1_ONLY",
+    "client/runtime/deno.ts": "one reason less for HTTP1_ONLY",
   });
 });
 
@@ -106,7 +106,7 @@ Deno.test("fetch sends a request for this machine to the proxy of the environmen
   assertEquals(await answer({ NO_PROXY: "127.0.0.1" }), "server");
   assertFault(await answer({ NO_PROXY: "", no_proxy: "" }) === "proxy", {
     "cli/connect/client_transport.ts": "the direct connection to this machine can go",
-    "client/connection/proxy_bypass.ts": "the file can go",
+    "client/runtime/deno_proxy.ts": "ProxyBypass can go",
     "server/host/system_proxy_bypass.ts": "one reason less for directWay",
   });
 });

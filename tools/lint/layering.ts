@@ -64,6 +64,7 @@ const CLIENT_ORDER: readonly string[] = [
   "time",
   "wire",
   "connection",
+  "runtime",
   "nodes",
   "request",
 ];

@@ -11,7 +11,7 @@ export const SUBTASKS = {
     node20: [
       "Check the types of the clients with only the language library of Node 20",
       "check -q --config=tools/node20.jsonc client/mod.ts client/bulk/mod.ts client/denokv/mod.ts " +
-      "client/connection/node_connection.ts client/kv_connect/kv_connect_client.ts",
+      "client/node_connection.ts client/kv_connect/kv_connect_client.ts",
     ],
     editor: [
       "Check the types of web/editor/, which has its own packages",

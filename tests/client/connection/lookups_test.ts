@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { StandInLookups } from "../../../client/connection/lookups.ts";
+import { StandInLookups } from "../../../client/runtime/deno_lookups.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 function standIns() {

@@ -1,5 +1,5 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import { classifyNetworkError } from "../../../client/connection/network_failure.ts";
+import { classifyNetworkError } from "../../../client/wire/network_failure.ts";
 
 async function errorOfFetch(url: string): Promise<unknown> {
   try {

@@ -8,7 +8,7 @@ import { KvConnectClient } from "@raftkv/client/kv-connect";
 import { NodeConnection } from "@raftkv/client/node-connection";
 import { type FailureCode, FAILURES } from "@raftkv/core/api";
 import { clientTransport } from "../../../cli/connect/client_transport.ts";
-import { sendingOnce } from "../../../client/connection/sending_once.ts";
+import { sendingOnce } from "../../../client/runtime/choice.ts";
 import { failure, FakeCluster } from "../../support/client/fake_cluster.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 

@@ -263,12 +263,12 @@ heavy.test("in Deno, a request to a host without permission fails at once", asyn
   assertMatch(await stage.run(command, { tls: stage.tls }), /^NotCapable/);
 });
 
-const SOCKETS = import.meta.resolve("@raftkv/client/sockets/internal");
+const SOCKETS = import.meta.resolve("@raftkv/client/runtime/internal");
 
 /** Runs a script in which `open(url)` dials as a client does, and returns its output. */
 async function evaluate(script: string): Promise<string> {
-  const start = `import { runtimeSockets } from "${SOCKETS}";
-    const open = (url) => runtimeSockets(undefined)(url, "raftkv.v1");`;
+  const start = `import { denoSockets } from "${SOCKETS}";
+    const open = (url) => denoSockets(undefined, () => ({}))(url, "raftkv.v1");`;
   await using program = new Program(Deno.execPath(), ["eval", start + script], { env: NO_PROXIES });
   assertEquals((await program.ended).code, 0, program.stderr);
   return program.stdout.trim();
@@ -308,7 +308,7 @@ needs(LINUX).test("in Deno, the dials of a frozen node with TLS do not pile up",
 });
 
 heavy.test("clients that are used once and never closed keep few sockets, and the others theirs", async () => {
-  const idle = import.meta.resolve("../../../client/connection/idle_sockets.ts");
+  const idle = import.meta.resolve("../../../client/runtime/idle_sockets.ts");
   const printed = await evaluate(`
     import { keeper } from "${idle}";
     const closed = [];

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { type LookUp, SharedLookups } from "../../../client/connection/shared_lookups.ts";
+import type { LookUp } from "../../../client/runtime/node_api.ts";
+import { SharedLookups } from "../../../client/runtime/node_lookups.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 
 /** Returns lookups that have found the address `old`, and whose further answers the test gives. */

@@ -2,8 +2,8 @@
 
 import { createHash } from "node:crypto";
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { encodeFrame, joined, OPCODES } from "../../../client/connection/frames.ts";
-import { TcpWebSocket } from "../../../client/connection/tcp_web_socket.ts";
+import { encodeFrame, joined, OPCODES } from "../../../client/runtime/frames.ts";
+import { TcpWebSocket } from "../../../client/runtime/tcp_web_socket.ts";
 import { until } from "../../support/harness/until.ts";
 
 const encode = (text: string) => new TextEncoder().encode(text);

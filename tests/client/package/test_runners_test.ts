@@ -2,7 +2,7 @@
 
 import { runInNewContext } from "node:vm";
 import { assertEquals } from "@std/assert";
-import { classifyNetworkError } from "../../../client/connection/network_failure.ts";
+import { classifyNetworkError } from "../../../client/wire/network_failure.ts";
 import { Socket } from "../../../client/connection/socket.ts";
 import { withCause } from "../../../client/kv_error.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";

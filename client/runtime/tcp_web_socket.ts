@@ -2,8 +2,8 @@
 // certificates, and neither lets a process end while it is open.
 
 import { encodeFrame, type Frame, FrameReader, joined, OPCODES } from "./frames.ts";
-import type { ClientSocket } from "./socket.ts";
-import type { Dial, TcpConnection } from "./tcp.ts";
+import type { ClientSocket } from "../connection/socket.ts";
+import type { Dial, TcpConnection } from "./offers.ts";
 
 /** The text that a server appends to the key of a handshake, to prove that it speaks WebSocket. */
 const KEY_SUFFIX = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
@@ -91,6 +91,12 @@ export class TcpWebSocket implements ClientSocket {
   #emit(type: string, data?: string): void {
     for (const each of this.#listeners) if (each.type === type) each.listener({ data });
   }
+}
+
+/** Returns a socket whose dial fails, so that the client uses HTTP. */
+export function failingSocket(url: string): ClientSocket {
+  const dial = () => Promise.reject(new Error("Cannot dial: Only fetch knows the way"));
+  return new TcpWebSocket(new URL(url), { protocol: "", dial });
 }
 
 function handshakeOf(url: URL, { key, protocol }: { key: string; protocol: string }): string {

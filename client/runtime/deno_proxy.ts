@@ -1,15 +1,8 @@
-// Keeps Deno from sending requests for this machine to `HTTP_PROXY`, which cannot reach it.
+// Deno's proxies: tells whether one applies, and keeps requests for this machine from one, which cannot
+// reach it.
 
-interface HttpClient {
-  close(): void;
-}
-
-/** The parts of Deno in use. */
-interface Runtime {
-  createHttpClient(options: object): HttpClient;
-  readonly env: { get(name: string): string | undefined };
-  readonly permissions: { querySync(query: object): { readonly state: string } };
-}
+import { deno, type HttpClient } from "./deno_api.ts";
+import { addressOf } from "./offers.ts";
 
 /** The origin of a URL on this machine, without TLS. */
 const LOCAL_ORIGIN = /^(?:http|ws):\/\/(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])(?::\d+)?(?=\/|$)/i;
@@ -45,13 +38,11 @@ export class ProxyBypass {
   }
 
   #create(url: URL): HttpClient | null {
-    const { Deno: deno } = globalThis as { readonly Deno?: Runtime };
-    const hostname = url.hostname.replace(/[[\]]/g, "");
     try {
-      if (deno === undefined || mayUseProxy(url) === false) return null;
+      if (mayUseProxy(url) === false) return null;
       // The runtime has no option for "no proxy". This one overrides the environment.
-      const proxy = { transport: "tcp", hostname, port: Number(url.port) || 80 };
-      return deno.createHttpClient({ ...this.#options, proxy });
+      const proxy = { transport: "tcp", ...addressOf(url) };
+      return deno().createHttpClient({ ...this.#options, proxy });
     } catch {
       // Older releases and some hosts of Deno lack these functions or this transport.
       return null;
@@ -60,19 +51,30 @@ export class ProxyBypass {
 }
 
 /** Whether Deno's requests for a URL may go to a proxy; null if the program may not read the variables. */
-export function mayUseProxy({ protocol, hostname }: URL): boolean | null {
-  const { env, permissions } = (globalThis as unknown as { readonly Deno: Runtime }).Deno;
+export function mayUseProxy(url: URL): boolean | null {
+  const { env, permissions } = deno();
   let isKnown = true;
-  const readOne = (variable: string) => {
+  const read = (variable: string) => {
     const isGranted = permissions.querySync({ name: "env", variable }).state === "granted";
     isKnown &&= isGranted;
-    return isGranted && env.get(variable) || "";
+    return isGranted ? env.get(variable) : undefined;
   };
-  const read = (name: string) => readOne(name) || readOne(name.toLowerCase());
-  const name = protocol === "https:" || protocol === "wss:" ? "HTTPS_PROXY" : "HTTP_PROXY";
-  if (read(name) === "" && read("ALL_PROXY") === "") return isKnown ? false : null;
-  const host = hostname.replace(/[[\]]/g, "");
-  return !read("NO_PROXY").split(",").some((entry) => covers(entry.trim(), host));
+  const proxy = proxyFor(url, read);
+  if (proxy === null) return isKnown ? false : null;
+  return !proxy.isBypassed;
+}
+
+/** Returns the variable with the proxy for a URL, and whether `NO_PROXY` covers the URL; null if none is set. */
+export function proxyFor(
+  url: URL,
+  read: (variable: string) => string | undefined,
+): { readonly variable: string; readonly isBypassed: boolean } | null {
+  const name = url.protocol === "https:" || url.protocol === "wss:" ? "HTTPS_PROXY" : "HTTP_PROXY";
+  const variable = [name, name.toLowerCase(), "ALL_PROXY", "all_proxy"].find((each) => read(each));
+  if (variable === undefined) return null;
+  const entries = (read("NO_PROXY") || read("no_proxy") || "").split(",");
+  const { hostname } = addressOf(url);
+  return { variable, isBypassed: entries.some((entry) => covers(entry.trim(), hostname)) };
 }
 
 /** Whether an entry of `NO_PROXY` covers a host: as a star, a domain, an address or a range of IPv4. */

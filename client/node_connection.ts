@@ -6,16 +6,16 @@
  */
 
 import { type OperationName, type RequestOf, type ResponseOf, specOf } from "@raftkv/core/api";
-import { KvError } from "../kv_error.ts";
-import { type Fetch, resultOf } from "./http.ts";
-import { parseEndpoint } from "../wire/endpoint_url.ts";
-import { callOf, httpRequestOf, type OperationRequest } from "../wire/operation.ts";
-import { afterResending } from "./resending.ts";
-import { outcomeOf } from "./attempt.ts";
-import { sendingOnce } from "./sending_once.ts";
+import { KvError } from "./kv_error.ts";
+import { type Fetch, resultOf } from "./connection/http.ts";
+import { parseEndpoint } from "./wire/endpoint_url.ts";
+import { callOf, httpRequestOf, type OperationRequest } from "./wire/operation.ts";
+import { afterResending } from "./connection/resending.ts";
+import { outcomeOf } from "./connection/attempt.ts";
+import { sendingOnce } from "./runtime/choice.ts";
 
 export { KvError };
-export { RawValue } from "../wire/raw_json.ts";
+export { RawValue } from "./wire/raw_json.ts";
 
 /** The options of a {@linkcode NodeConnection}. */
 export interface NodeConnectionOptions {

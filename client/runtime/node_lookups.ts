@@ -5,14 +5,9 @@
 // a host share one lookup.
 
 import { systemTimers, type Timers } from "../time/timers.ts";
-import { SLOW_MS } from "./limits.ts";
-import { type Lookups, unanswered } from "./lookups.ts";
-
-/** The arguments with which `dns.lookup` calls back. */
-type Answer = readonly [error: Error | null, ...addresses: unknown[]];
-
-/** A function like `dns.lookup`. */
-export type LookUp = (host: string, options: object, onDone: (...answer: Answer) => void) => void;
+import { SLOW_MS } from "../connection/limits.ts";
+import { type Lookups, unanswered } from "../connection/lookups.ts";
+import { type Answer, builtIn, type LookUp } from "./node_api.ts";
 
 interface Host {
   /** The last answer, if it had addresses. */
@@ -75,10 +70,7 @@ export class SharedLookups implements Lookups {
   }
 }
 
-let shared: SharedLookups | undefined;
-
-/** Returns the lookups of all clients in this process, which share its threads. */
-export function sharedLookups(builtIn: (name: string) => unknown): SharedLookups {
-  const dns = builtIn("node:dns") as { readonly lookup: LookUp };
-  return shared ??= new SharedLookups((...args) => dns.lookup(...args));
-}
+/** The lookups of all clients in this process, which share its threads. */
+export const ownLookups: SharedLookups = /* @__PURE__ */ new SharedLookups(
+  (...args) => builtIn("node:dns").lookup(...args),
+);

@@ -1,7 +1,7 @@
 // Ends the sockets that stay open while they are idle. Their timers do not keep a process alive.
 
-import { IDLE_MS, KEEP_MS } from "./limits.ts";
-import type { ClientSocket } from "./socket.ts";
+import { IDLE_MS, KEEP_MS } from "../connection/limits.ts";
+import type { ClientSocket } from "../connection/socket.ts";
 
 /**
  * The greatest number of idle sockets in a process that are their client's first to a node. A program that

@@ -1,15 +1,16 @@
 // Decides whether a request that `fetch` rejected was sent. The standard has no field for it, so
 // this reads what each runtime adds. In doubt the request may have been sent. An error tells only of the
-// last copy of a request; `resending.ts` covers earlier ones.
+// last copy of a request; `connection/resending.ts` covers earlier ones.
 
 import { isError } from "../kv_error.ts";
-import type { AttemptFailure } from "./attempt.ts";
 
 /** System calls of Node that run before a byte is sent. */
 const SYSCALLS_BEFORE_SENDING: readonly unknown[] = ["connect", "getaddrinfo"];
 
 /** Returns `refused` for a request that was certainly not sent, else `lost`. */
-export function classifyNetworkError(error: unknown): AttemptFailure {
+export function classifyNetworkError(
+  error: unknown,
+): { kind: "refused" | "lost"; message: string } {
   const message = describeNetworkError(error);
   return { kind: wasNotSent(error) ? "refused" : "lost", message };
 }

@@ -1,0 +1,119 @@
+/**
+ * Deno offers a `fetch` with certificates and HTTP/2, and TCP for the client's own WebSocket. It asks for
+ * permissions, and follows the variables of a proxy. Its own `WebSocket` serves where a proxy or a mock must
+ * get the connection.
+ *
+ * @module
+ */
+
+import type { Fetch } from "../connection/http.ts";
+import type { OpenSocket } from "../connection/socket.ts";
+import { deno, type HttpClient } from "./deno_api.ts";
+import { denoDial } from "./deno_dial.ts";
+import { fetchLookups } from "./deno_lookups.ts";
+import { isLocal, mayUseProxy, ProxyBypass } from "./deno_proxy.ts";
+import { keeper } from "./idle_sockets.ts";
+import { addressOf, type FetchPool, type Network } from "./offers.ts";
+import { TcpWebSocket } from "./tcp_web_socket.ts";
+import type { TlsOptions } from "./tls_options.ts";
+import { isClassMocked } from "./web.ts";
+
+/**
+ * The options of Deno's HTTP client. A node prefers HTTP/2 over TLS. But Deno keeps a silent HTTP/2
+ * connection after a timeout, and on one connection a few unread watches block all others.
+ */
+const HTTP1_ONLY = { http2: false };
+
+/** Returns the connections of one client. */
+export function networkOf(tls: TlsOptions | undefined, endpoints: readonly string[]): Network {
+  let client = tls && httpClientOf({ ...tls, ...HTTP1_ONLY });
+  const bypass = new ProxyBypass();
+  const clientFor = (url: string) =>
+    // Some hosts of Deno lack `createHttpClient`.
+    tls !== undefined || (url.startsWith("https:") && deno().createHttpClient !== undefined)
+      ? client ??= httpClientOf(HTTP1_ONLY)
+      : bypass.clientFor(url);
+  // Deno's sanitizer would blame the first test that uses a shared client for these resources.
+  for (const url of endpoints.filter(isPermitted)) clientFor(url);
+  return {
+    fetch: fetchWith(clientFor),
+    webSocket: denoSockets(tls, () => tls === undefined ? {} : { client }),
+    lookups: fetchLookups,
+    close: () => [client, bypass].forEach((each) => each?.close()),
+  };
+}
+
+/** Returns a `fetch` that speaks only HTTP/2, with or without TLS. */
+export function http2Fetch(tls: TlsOptions): FetchPool {
+  const versions = { http1: false, http2: true };
+  const client = httpClientOf({ ...tls, ...versions });
+  const bypass = new ProxyBypass(versions);
+  return {
+    fetch: fetchWith((url) => bypass.clientFor(url) ?? client),
+    close: () => [client, bypass].forEach((each) => each.close()),
+  };
+}
+
+/** Keeps a `fetch` from sending a request again when a reused connection breaks. */
+export function sendingOnce(fetch: Fetch): Fetch {
+  // Deno streams a blob, and cannot send a stream again.
+  return (url, init) => fetch(url, { ...init, body: new Blob([init.body as BlobPart ?? ""]) });
+}
+
+/**
+ * Returns the way to open sockets with these certificates.
+ *
+ * @param classOptionsOf Returns the options that give Deno's own class the same certificates.
+ */
+export function denoSockets(
+  tls: TlsOptions | undefined,
+  classOptionsOf: (url: string) => object,
+): OpenSocket {
+  const keep = keeper();
+  const dial = denoDial(tls ?? {});
+  return (url, protocol) =>
+    isDirect(url) && !isClassMocked()
+      ? keep(new TcpWebSocket(new URL(url), { protocol, dial }), url)
+      : new WebSocket(url, { protocols: [protocol], ...classOptionsOf(url) } as never);
+}
+
+/** Whether Deno has granted access to the host of a URL. */
+export function isPermitted(url: string): boolean {
+  try {
+    return deno().permissions.querySync(permissionFor(new URL(url))).state === "granted";
+  } catch {
+    // Some hosts of Deno have no permissions.
+    return true;
+  }
+}
+
+/**
+ * Whether Deno may connect by itself, and no proxy is known. Without the permission to read the variables,
+ * the client tries the direct way. If that is closed, `fetch` finds the proxy.
+ */
+function isDirect(text: string): boolean {
+  const url = new URL(text);
+  try {
+    // The runtime's class throws at once for a missing permission, and so ends the request.
+    if (deno().permissions.requestSync(permissionFor(url)).state !== "granted") return false;
+    return "startTls" in deno() && (isLocal(text) || mayUseProxy(url) !== true);
+  } catch {
+    // Some hosts of Deno have no permissions.
+    return false;
+  }
+}
+
+function permissionFor(url: URL): object {
+  return { name: "net", host: `${url.hostname}:${addressOf(url).port}` };
+}
+
+function httpClientOf({ ca, ...own }: TlsOptions & { readonly http2: boolean }): HttpClient {
+  return deno().createHttpClient({ ...own, caCerts: ca === undefined ? [] : [ca] });
+}
+
+function fetchWith(clientFor: (url: string) => HttpClient | null): Fetch {
+  return (url, init) => {
+    const client = clientFor(url);
+    return globalThis.fetch(url, client === null ? init : { ...init, client } as RequestInit);
+  };
+}

@@ -1,0 +1,58 @@
+// The DNS lookups of Deno's `fetch`.
+
+import { SLOW_MS } from "../connection/limits.ts";
+import { type Lookups, unanswered } from "../connection/lookups.ts";
+import { systemTimers, type Timers } from "../time/timers.ts";
+import { mayUseProxy } from "./deno_proxy.ts";
+import { builtIn } from "./node_api.ts";
+import { addressOf } from "./offers.ts";
+
+const NEEDS_NO_DNS = /^(?:\[|[\d.]+$|localhost$)/;
+
+/** Deno hides the DNS lookups of its `fetch`, so the client runs its own to see whether DNS answers. */
+export class StandInLookups implements Lookups {
+  readonly #lookUp: (url: URL) => Promise<boolean>;
+  readonly #timers: Timers;
+  readonly #pending = new Set<string>();
+  /** The time of each host's last address. All clients that have waited for it may then dial. */
+  readonly #answeredMs = new Map<string, number>();
+
+  /** @param lookUp Looks up the host of a URL, and resolves to whether it has an address. */
+  constructor(lookUp: (url: URL) => Promise<boolean>, timers: Timers = systemTimers) {
+    this.#timers = timers;
+    this.#lookUp = lookUp;
+  }
+
+  /** Implements {@linkcode Lookups.obstacleOf}. */
+  obstacleOf(url: string): string | null {
+    const { hostname } = new URL(url);
+    return this.#pending.has(hostname) ? unanswered(hostname) : null;
+  }
+
+  /** Implements {@linkcode Lookups.suspect}. */
+  suspect(text: string): void {
+    const url = new URL(text);
+    const { hostname } = url;
+    if (NEEDS_NO_DNS.test(hostname) || this.#pending.has(hostname)) return;
+    if (this.#timers.nowMs() - (this.#answeredMs.get(hostname) ?? -Infinity) < SLOW_MS) return;
+    this.#pending.add(hostname);
+    // Without a lookup of its own, the client has no reason to hold a dial back.
+    void this.#lookUp(url).catch(() => true).then((hasAddress) => {
+      this.#pending.delete(hostname);
+      if (hasAddress) this.#answeredMs.set(hostname, this.#timers.nowMs());
+    });
+  }
+}
+
+function lookUp(url: URL): Promise<boolean> {
+  return new Promise((resolve) => {
+    if (mayUseProxy(url) === true) return resolve(true);
+    // With the port, Deno asks for no wider permission than the request needs. That option is not
+    // documented. Without it, a narrow permission fails the lookup, which holds no dial back.
+    const { port } = addressOf(url);
+    builtIn("node:dns").lookup(url.hostname, { port }, (error) => resolve(error === null));
+  });
+}
+
+/** The lookups of all clients in this process, which share its threads. */
+export const fetchLookups: Lookups = /* @__PURE__ */ new StandInLookups(lookUp);

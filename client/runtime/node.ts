@@ -1,0 +1,95 @@
+// Node offers a `fetch` that sends each request once, modules for certificates and HTTP/2, and TCP for the
+// client's own WebSocket. The global `WebSocket` serves where a dispatcher or a mock must get the connection.
+
+import { type Lookups, unanswered } from "../connection/lookups.ts";
+import type { OpenSocket } from "../connection/socket.ts";
+import { keeper } from "./idle_sockets.ts";
+import { builtIn } from "./node_api.ts";
+import { httpsFetch } from "./node_fetch.ts";
+import { ownLookups } from "./node_lookups.ts";
+import { addressOf, type Dial, type Network } from "./offers.ts";
+import { failingSocket, TcpWebSocket } from "./tcp_web_socket.ts";
+import type { TlsOptions } from "./tls_options.ts";
+import { GLOBAL_FETCH, isClassMocked } from "./web.ts";
+
+export { http2Fetch } from "./node_fetch.ts";
+
+/** The private parts of Node in use. */
+interface Scope {
+  readonly process: { _getActiveRequests?(): readonly { readonly hostname?: unknown }[] };
+  readonly [dispatcher: symbol]: Readonly<Record<PropertyKey, unknown>> | undefined;
+}
+
+const scope = globalThis as unknown as Scope;
+
+/** Returns the connections of one client. */
+export function networkOf(tls: TlsOptions | undefined): Network {
+  const webSocket = socketsOf(tls);
+  return tls === undefined
+    ? { ...GLOBAL_FETCH, webSocket, lookups: fetchLookups }
+    : { ...httpsFetch(tls), webSocket, lookups: ownLookups };
+}
+
+function socketsOf(tls: TlsOptions | undefined): OpenSocket {
+  const keep = keeper();
+  const dial = dialOf(tls ?? {});
+  return (url, protocol) => {
+    // With `tls`, the requests over HTTP use no dispatcher either.
+    const isDirect = (tls !== undefined || !hasOwnDispatcher()) && !isClassMocked();
+    if (isDirect) return keep(new TcpWebSocket(new URL(url), { protocol, dial }), url);
+    // Node 20 has no class, and that of later versions takes no certificates.
+    const mayUseClass = typeof WebSocket !== "undefined" && tls === undefined;
+    return mayUseClass ? new WebSocket(url, protocol) : failingSocket(url);
+  };
+}
+
+/** Returns a dial that checks a certificate as `node:https` does. */
+function dialOf(tls: TlsOptions): Dial {
+  return (url, signal) => {
+    const { hostname: host, port } = addressOf(url);
+    const net = builtIn("node:net");
+    const options = { host, port, lookup: ownLookups.lookup };
+    const name = net.isIP(host) === 0 ? { servername: host } : {};
+    const socket = url.protocol === "ws:"
+      ? net.connect(options)
+      : builtIn("node:tls").connect({ ...tls, ...options, ...name });
+    socket.on("error", () => {}).setNoDelay();
+    signal.addEventListener("abort", () => socket.destroy());
+    return Object.assign(socket, { chunks: socket });
+  };
+}
+
+/**
+ * Whether Node's `fetch` was given a proxy, certificates, interceptors or a mock, by the program or by a
+ * variable. This reads private symbols of undici. If they are gone, a socket tries the direct way, and the
+ * client uses `fetch` only if that fails. If `Agent` is renamed, it never opens its own socket.
+ */
+function hasOwnDispatcher(): boolean {
+  const dispatcher = scope[Symbol.for("undici.globalDispatcher.2")] ??
+    scope[Symbol.for("undici.globalDispatcher.1")];
+  if (dispatcher === undefined) return false;
+  const key = Object.getOwnPropertySymbols(dispatcher).find((key) => key.description === "options");
+  const { connect } = (key && dispatcher[key] || {}) as { readonly connect?: unknown };
+  const { name, prototype } = dispatcher.constructor;
+  return name !== "Agent" || connect !== undefined || dispatcher.dispatch !== prototype.dispatch;
+}
+
+/** The number of lookups that Node runs at a time by default. Further ones wait in line. */
+const NODE_LOOKUPS_MAX = 2;
+
+/**
+ * Node lists the lookups of its `fetch`. One of the client's own would take the only other thread. The list
+ * is private. If it is gone, no dial is held back, and lookups pile up while DNS is silent.
+ */
+export const fetchLookups: Lookups = {
+  obstacleOf(url) {
+    const requests = scope.process._getActiveRequests?.() ?? [];
+    const hosts = requests.map(({ hostname }) => hostname).filter((each) => each !== undefined);
+    const { hostname } = new URL(url);
+    const index = hosts.indexOf(hostname);
+    if (index < NODE_LOOKUPS_MAX) return index < 0 ? null : unanswered(hostname);
+    const running = [...new Set(hosts.slice(0, NODE_LOOKUPS_MAX))].join(" and ");
+    return `${unanswered(running)}, and that of ${hostname} waits behind it`;
+  },
+  suspect() {},
+};

@@ -1,0 +1,63 @@
+// The parts of Node's modules in use.
+
+import type { TcpConnection } from "./offers.ts";
+
+interface Modules {
+  "node:dns": { readonly lookup: LookUp };
+  "node:http2": { connect(origin: string, options: object): Session };
+  "node:https": Https;
+  "node:net": Connector & { isIP(host: string): number };
+  "node:tls": Connector;
+}
+
+/** The arguments with which `dns.lookup` calls back. */
+export type Answer = readonly [error: Error | null, ...addresses: unknown[]];
+
+/** A function like `dns.lookup`. */
+export type LookUp = (host: string, options: object, onDone: (...answer: Answer) => void) => void;
+
+interface Connector {
+  connect(options: object): Omit<TcpConnection, "chunks"> & AsyncIterable<Uint8Array> & {
+    on(event: "error", listener: () => void): { setNoDelay(): void };
+    destroy(): void;
+  };
+}
+
+interface Https {
+  readonly Agent: new (options: object) => { destroy(): void };
+  request(url: string, options: object, onResponse: (response: Incoming) => void): {
+    on(event: "error", listener: (error: Error) => void): { end(body: unknown): void };
+  };
+}
+
+/** The body of a response. */
+export interface Body extends AsyncIterable<Uint8Array> {
+  destroy(): void;
+}
+
+/** A response of `node:https`. */
+export interface Incoming extends Body {
+  readonly statusCode: number;
+  readonly headers: Record<string, string>;
+}
+
+/** A connection of HTTP/2. */
+export interface Session {
+  readonly closed: boolean;
+  readonly destroyed: boolean;
+  on(event: "error", listener: () => void): Session;
+  request(headers: object, options: object): Stream;
+  destroy(): void;
+}
+
+interface Stream extends Body {
+  on(event: "response", listener: (headers: Record<string, string>) => void): Stream;
+  on(event: "error" | "close", listener: (error?: Error) => void): Stream;
+  end(body: unknown): void;
+}
+
+/** Loads a module without an import. */
+export function builtIn<Name extends keyof Modules>(name: Name): Modules[Name] {
+  type Scope = { readonly process: { getBuiltinModule(name: Name): Modules[Name] } };
+  return (globalThis as unknown as Scope).process.getBuiltinModule(name);
+}

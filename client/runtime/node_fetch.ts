@@ -1,0 +1,68 @@
+// Two forms of `fetch` on Node's modules. Its own has no option for certificates or for HTTP/2.
+
+import type { Fetch } from "../connection/http.ts";
+import { type Body, builtIn, type Incoming, type Session } from "./node_api.ts";
+import { ownLookups } from "./node_lookups.ts";
+import type { FetchPool } from "./offers.ts";
+import type { TlsOptions } from "./tls_options.ts";
+
+/** Returns a `fetch` with a private CA or a client certificate. */
+export function httpsFetch(tls: TlsOptions): FetchPool {
+  const https = builtIn("node:https");
+  const agent = new https.Agent({ ...tls, keepAlive: true, lookup: ownLookups.lookup });
+  const fetch: Fetch = async (url, { method, headers, signal, body }) => {
+    const incoming = await new Promise<Incoming>((resolve, reject) =>
+      https.request(url, { method, headers, signal, agent }, resolve)
+        .on("error", (cause) => reject(new TypeError("Cannot send the request", { cause })))
+        .end(body)
+    );
+    return new Response(bodyOf(incoming), {
+      status: incoming.statusCode,
+      headers: incoming.headers,
+    });
+  };
+  return { fetch, close: () => agent.destroy() };
+}
+
+/** Returns a `fetch` that speaks only HTTP/2, with or without TLS. */
+export function http2Fetch(tls: TlsOptions): FetchPool {
+  const http2 = builtIn("node:http2");
+  const { lookup } = ownLookups;
+  const sessions = new Map<string, Session>();
+  const sessionOf = (origin: string) => {
+    const known = sessions.get(origin);
+    if (known !== undefined && !known.closed && !known.destroyed) return known;
+    // Each of its streams reports the error.
+    const session = http2.connect(origin, { ...tls, lookup }).on("error", () => {});
+    sessions.set(origin, session);
+    return session;
+  };
+  const fetch: Fetch = (url, { method, headers, signal, body }) =>
+    new Promise((resolve, reject) => {
+      const { origin, pathname, search } = new URL(url);
+      const head = { ...headers, ":method": method, ":path": pathname + search };
+      const fail = (cause?: Error) => reject(new TypeError("Cannot send the request", { cause }));
+      const stream = sessionOf(origin).request(head, { signal }).on("error", fail).on(
+        "close",
+        fail,
+      );
+      stream.on("response", ({ ":status": status, ...fields }) => {
+        resolve(
+          new Response(bodyOf(stream), { status: Number(status), headers: Object.entries(fields) }),
+        );
+      }).end(body);
+    });
+  return { fetch, close: () => sessions.forEach((session) => session.destroy()) };
+}
+
+function bodyOf(incoming: Body): ReadableStream<Uint8Array> {
+  const chunks = incoming[Symbol.asyncIterator]();
+  return new ReadableStream({
+    async pull(controller) {
+      const { done, value } = await chunks.next();
+      if (done === true) controller.close();
+      else controller.enqueue(value);
+    },
+    cancel: () => incoming.destroy(),
+  });
+}

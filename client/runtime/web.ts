@@ -1,0 +1,47 @@
+// The web offers the global `fetch` and `WebSocket`, and no choice of certificates. Its `fetch` may send a
+// request twice. This covers browsers, Bun and workerd.
+
+import { UNKNOWN_LOOKUPS } from "../connection/lookups.ts";
+import type { OpenSocket } from "../connection/socket.ts";
+import { keeper } from "./idle_sockets.ts";
+import type { FetchPool, Network } from "./offers.ts";
+import { failingSocket } from "./tcp_web_socket.ts";
+
+/** The global `fetch` at the time of each request. */
+export const GLOBAL_FETCH: FetchPool = {
+  fetch: (url, init) => globalThis.fetch(url, init),
+  close() {},
+};
+
+/** Returns the connections of one client. */
+export function network(): Network {
+  return { ...GLOBAL_FETCH, webSocket: sockets(), lookups: UNKNOWN_LOOKUPS };
+}
+
+function sockets(): OpenSocket | false {
+  if (typeof WebSocket === "undefined") return false;
+  // In workerd, a socket belongs to the request that has opened it.
+  if (globalThis.navigator?.userAgent === "Cloudflare-Workers") return false;
+  const keep = keeper();
+  // A page has no process that a socket would keep alive.
+  if ((globalThis as { readonly process?: object }).process === undefined) {
+    return (url, protocol) => keep(new WebSocket(url, protocol), url);
+  }
+  return (url, protocol) =>
+    // Bun's class accepts the certificate of any host for an IP address.
+    "Bun" in globalThis && url.startsWith("wss:")
+      ? failingSocket(url)
+      : new WebSocket(url, protocol);
+}
+
+/** Whether a mock has wrapped or replaced the global `WebSocket`. */
+export function isClassMocked(): boolean {
+  // Next.js supplies its class through a getter, and so does a runtime that has not loaded its own.
+  const { value } = Object.getOwnPropertyDescriptor(globalThis, "WebSocket") ?? {};
+  if (typeof value !== "function") return false;
+  const { prototype } = value;
+  // msw wraps the class in a proxy.
+  if (prototype?.constructor !== value) return true;
+  // A runtime's class has a tag, and the polyfill `ws` has `ping`.
+  return !Object.hasOwn(prototype, Symbol.toStringTag) && !("ping" in prototype);
+}
