@@ -7,8 +7,9 @@
 // - An idle client keeps no timer and no dial, and no socket that would keep its process alive.
 //
 // Each node has a channel (channel.ts), which prefers a WebSocket (socket_channel.ts) to HTTP
-// (http_channel.ts). ../runtime/ opens them. Nothing in this folder
-// retries a request or chooses a node.
+// (http_channel.ts). states.ts names their states, and ../runtime/ opens them. Nothing in this folder
+// retries a request or chooses a node: ../request/attempts.ts sends a further attempt if one fails or is
+// slow, and aborts those that it no longer needs.
 
 import type { Timers } from "../time/timers.ts";
 import type { Attempt, AttemptResult } from "./attempt.ts";
@@ -23,17 +24,12 @@ export type ConnectionsContext = Pick<
   "timers" | "random" | "store" | "mayBeProxy" | "onAnnounced"
 >;
 
-/** The greatest number of watches in a channel. A node takes 1,024 on a socket. */
-const WATCHES_MAX = 1_000;
-
 /** The channels of one client. */
 export class Connections {
   readonly #context: ChannelContext;
   readonly #timers: Timers;
-  /** The channels of each endpoint. The first carries the requests, and further ones only watches. */
-  readonly #channels = new Map<string, Channel[]>();
-  /** The number of watches in each channel, with those that wait for a connection. */
-  readonly #watches = new Map<Channel, number>();
+  /** The first channel of an endpoint carries its requests, and further ones only watches. */
+  readonly #channels: Channel[] = [];
   /** The number of the program's attempts, and of its watches that wait for a connection. */
   #users = 0;
   /** The last time at which the program had an attempt, or a watch on a socket. */
@@ -46,7 +42,7 @@ export class Connections {
       ...transport,
       ...context,
       onChange: () => this.#onChange(),
-      closeSpares: () => this.#channels.forEach(([first]) => first!.closeSpare()),
+      closeSpares: () => this.#channels.forEach((channel) => channel.closeSpare()),
     };
     this.#timers = context.timers;
   }
@@ -68,7 +64,7 @@ export class Connections {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#cancelReview?.();
-    const closing = [...this.#watches.keys()].flatMap((channel) => channel.close());
+    const closing = this.#channels.flatMap((channel) => channel.close());
     if (closing.length === 0) return;
     let cancel = () => {};
     // A node that hangs does not confirm the end.
@@ -81,10 +77,7 @@ export class Connections {
 
   async *#watch(...[endpoint, fields, signal]: Parameters<OpenWatch>): ReturnType<OpenWatch> {
     signal.throwIfAborted();
-    const watches = this.#watches;
-    const channel = this.#channelOf(endpoint, (each) => watches.get(each)! < WATCHES_MAX);
-    watches.set(channel, watches.get(channel)! + 1);
-    signal.addEventListener("abort", () => watches.set(channel, watches.get(channel)! - 1));
+    const channel = this.#channelOf(endpoint, (each) => each.hasRoom);
     yield* await this.#inUse(channel.openWatch(fields, signal));
   }
 
@@ -99,21 +92,17 @@ export class Connections {
   }
 
   #channelOf(endpoint: string, fits: (channel: Channel) => boolean): Channel {
-    const channels = this.#channels.get(endpoint) ?? [];
-    let channel = channels.find(fits);
+    let channel = this.#channels.find((each) => each.endpoint === endpoint && fits(each));
     if (channel === undefined) {
       channel = new Channel(endpoint, this.#context);
-      this.#channels.set(endpoint, [...channels, channel]);
-      this.#watches.set(channel, 0);
+      this.#channels.push(channel);
       if (this.#isClosed) channel.close();
     }
     return channel;
   }
 
   #onChange(): void {
-    for (const channel of this.#watches.keys()) {
-      if (channel.needsReview) return this.#scheduleReview(IDLE_MS);
-    }
+    if (this.#channels.some((each) => each.needsReview)) return this.#scheduleReview(IDLE_MS);
     this.#cancelReview?.();
     this.#cancelReview = null;
   }
@@ -124,7 +113,7 @@ export class Connections {
   }
 
   #review(): void {
-    const channels = [...this.#watches.keys()];
+    const channels = [...this.#channels];
     const nowMs = this.#timers.nowMs();
     if (this.#users > 0 || channels.some((channel) => channel.hasWatches)) this.#usedMs = nowMs;
     const idleMs = nowMs - this.#usedMs;

@@ -1,7 +1,7 @@
 // The HTTP connections to one node. `fetch` hides them, so this file infers their state from the
 // responses.
 //
-// If an exchange ends and nothing has arrived from the node since it began, the node counts as down
+// If an exchange ends and nothing has arrived from the node since it began, the node is suspect
 // until its next response. Requests then wait for a probe. The probe goes on after they time out,
 // and leaves an open connection for later requests.
 
@@ -17,6 +17,7 @@ import {
 import { discard, type Exchange, exchangeOf, type Fetches } from "./http.ts";
 import { DIAL_MS_MAX, hasOutstayed } from "./limits.ts";
 import type { Lookups } from "./lookups.ts";
+import { type HttpState, nextHttpState } from "./states.ts";
 
 /** The options of an {@linkcode HttpChannel}. */
 export interface HttpChannelContext extends Fetches {
@@ -52,8 +53,7 @@ export class HttpChannel {
   #hasDialed = false;
   #responses = 0;
   #heardMs = -Infinity;
-  #isDown = false;
-  #isClosed = false;
+  #state: HttpState = "idle";
   #failure: AttemptFailure | undefined;
 
   constructor(endpoint: string, context: HttpChannelContext) {
@@ -61,29 +61,13 @@ export class HttpChannel {
     this.#context = context;
   }
 
-  /** Whether requests must wait for a response to a probe. */
-  get isDown(): boolean {
-    return this.#isDown;
+  get state(): HttpState {
+    return this.#state;
   }
 
-  /** Whether it was closed, so that no exchange may outlive its attempt. */
-  get isClosed(): boolean {
-    return this.#isClosed;
-  }
-
-  /** Whether it has had no exchange yet. */
-  get isUnused(): boolean {
-    return this.#responses === 0 && !this.#hasDialed;
-  }
-
-  /** The number of responses so far. */
-  get responses(): number {
-    return this.#responses;
-  }
-
-  /** The failure of the last probe that has failed. */
-  get failure(): AttemptFailure | undefined {
-    return this.#failure;
+  /** The number of responses so far, and the failure of the last probe that has failed. */
+  get results(): { readonly responses: number; readonly failure: AttemptFailure | undefined } {
+    return { responses: this.#responses, failure: this.#failure };
   }
 
   /** Whether it has exchanges that only {@linkcode HttpChannel.review} would end. */
@@ -91,9 +75,9 @@ export class HttpChannel {
     return this.#ownerless.size > 0;
   }
 
-  /** Whether the node has responded at or after a time, and is not down. */
+  /** Whether the node has responded at or after a time, and is not suspect. */
   isUpSince(timeMs: number): boolean {
-    return !this.#isDown && this.#heardMs >= timeMs;
+    return this.#state !== "suspect" && this.#heardMs >= timeMs;
   }
 
   /** Runs the exchange of an attempt, and returns when one of the two ends. */
@@ -102,9 +86,8 @@ export class HttpChannel {
     let onEnded = () => {};
     const result = await new Promise<AttemptResult | null>((resolve) => {
       onEnded = () => {
-        if (this.#isClosed || !exchange.mayFinish() || this.#ownerless.size >= OWNERLESS_MAX) {
-          return running.connection.abort(signal.reason);
-        }
+        const hasRoom = this.#state !== "closed" && this.#ownerless.size < OWNERLESS_MAX;
+        if (!hasRoom || !exchange.mayFinish()) return running.connection.abort(signal.reason);
         if (signal.reason !== ENDINGS.needless) running.onLost();
         this.#adopt(running);
         resolve(null);
@@ -156,7 +139,7 @@ export class HttpChannel {
 
   /** Ends all exchanges without an attempt. */
   close(): void {
-    this.#isClosed = true;
+    this.#state = nextHttpState(this.#state, "closed");
     for (const running of this.#ownerless) this.#end(running);
   }
 
@@ -167,7 +150,9 @@ export class HttpChannel {
     const { timers, lookups, onChange } = this.#context;
     const responses = this.#responses;
     const connection = new AbortController();
-    const onLost = () => this.#isDown ||= this.#responses === responses;
+    const onLost = () => {
+      if (this.#responses === responses) this.#state = nextHttpState(this.#state, "lost");
+    };
     const startMs = timers.nowMs();
     const result = exchange.run(connection).then((result) => {
       this.#ownerless.delete(running);
@@ -183,6 +168,7 @@ export class HttpChannel {
     const running = { startMs, connection, result, onLost };
     if (isDial) {
       if (isProbe || this.#hasDialed) lookups.suspect(this.#endpoint);
+      this.#state = nextHttpState(this.#state, "dialed");
       this.#hasDialed = true;
       this.#dials.add(running);
     }
@@ -192,7 +178,8 @@ export class HttpChannel {
   #onResponse(): void {
     this.#responses++;
     this.#heardMs = this.#context.timers.nowMs();
-    this.#isDown = this.#hasDialed = false;
+    this.#state = nextHttpState(this.#state, "responded");
+    this.#hasDialed = false;
     this.#dials.clear();
   }
 

@@ -1,12 +1,8 @@
-// A WebSocket to one node for requests and watches (docs/websocket.md).
+// Matches the messages on a WebSocket to their requests and watches, by id (docs/websocket.md).
 
-import { OPERATIONS } from "@raftkv/core/api";
 import { endOfString } from "@raftkv/core/api/json-scanner";
 import { parseJson } from "../wire/response_checks.ts";
-import type { ResponseSource } from "../wire/response_source.ts";
 import { messageText } from "../wire/raw_json.ts";
-import type { Timers } from "../time/timers.ts";
-import { SLOW_MS } from "./limits.ts";
 
 /** The part of `WebSocket` that the client uses. */
 export interface SocketLike {
@@ -41,7 +37,6 @@ export interface Listener {
   sentMs?: number;
 }
 
-const PROTOCOL = "raftkv.v1";
 /** The greatest number of messages in a frame. */
 const FRAME_MESSAGES_MAX = 1_000;
 /**
@@ -57,131 +52,27 @@ const BATCH_LENGTH_MAX = 65_536;
 
 /** The options of a {@linkcode Socket}. */
 export interface SocketContext {
-  readonly open: OpenSocket;
-  readonly timers: Timers;
-  /** Called when a node announces a new leader, new members or the id of its store. */
-  readonly onAnnounced: (endpoint: string, from: ResponseSource) => void;
-  /** Called when the socket has opened, ended, become busy or idle, or been heard after a silence. */
-  readonly onChange: () => void;
+  readonly send: (frame: string) => void;
+  /** Called when it has taken a request. */
+  readonly onRequest: (listener: Listener | undefined) => void;
+  /** Called when it has stopped waiting for an id. */
+  readonly onForget: () => void;
 }
 
-/** A connection to a node. */
+/** The requests and watches of one connection. */
 export class Socket {
-  /** Resolves when the connection is closed. */
-  readonly closed: Promise<void>;
-  /** The time at which its dial began. */
-  readonly dialedMs: number;
-  readonly #timers: Timers;
-  readonly #onChange: () => void;
-  readonly #socket: ClientSocket;
-  readonly #listeners = new Map<number, Listener>();
+  readonly #context: SocketContext;
+  readonly #requests = new Map<number, Listener>();
   readonly #watches = new Map<number, Listener>();
-  #outgoing: string[] = [];
+  /** The requests without a response, oldest first. */
+  readonly requests: ReadonlyMap<number, Listener> = this.#requests;
+  readonly watches: ReadonlyMap<number, Listener> = this.#watches;
+  /** The messages of the next frames; null once the connection has ended. */
+  #outgoing: string[] | null = [];
   #ids = 0;
-  #state: "opening" | "open" | "retired" | "closed" = "opening";
-  #isReferenced = true;
-  #openedMs = Infinity;
-  /** The time at which the node has opened the socket, or has last had a leader. */
-  #ledMs = Infinity;
-  #heardMs: number;
-  /** The time since which the node owes a message; null if it owes none. */
-  #owedMs: number | null = null;
-  #askedMs: number | null;
-  #isDoubted = false;
-  #from: ResponseSource = { nodeId: null, leaderId: null };
 
-  /** Connects to the node at a base URL. */
-  constructor(endpoint: string, { open, timers, onAnnounced, onChange }: SocketContext) {
-    this.#timers = timers;
-    this.#onChange = onChange;
-    this.dialedMs = this.#heardMs = this.#askedMs = timers.nowMs();
-    const socket = open(endpoint.replace(/^http/, "ws") + OPERATIONS.webSocket.path, PROTOCOL);
-    this.#socket = socket;
-    socket.addEventListener("message", ({ data }) => {
-      if (this.#state === "closed") return;
-      this.#heardMs = timers.nowMs();
-      for (const message of messagesIn(data)) {
-        this.#onMessage(message);
-        if (message["type"] === "leader" && !this.isEnded) onAnnounced(endpoint, this.#from);
-      }
-      this.#onHeard();
-    });
-    this.closed = new Promise((resolve) => {
-      const onEnded = () => {
-        this.#end();
-        resolve();
-      };
-      socket.addEventListener("close", onEnded);
-      // In some runtimes, no close event follows a failed dial.
-      socket.addEventListener("error", onEnded);
-    });
-  }
-
-  /** The time at which the node sent its `hello`; infinite if it has not. */
-  get openedMs(): number {
-    return this.#openedMs;
-  }
-
-  /** Whether it takes new requests, and is not silent. */
-  get isReady(): boolean {
-    return this.#state === "open" && !this.#isDoubted && this.silentMs < SLOW_MS;
-  }
-
-  /** The time of the dial or ping to which nothing has arrived; null if there is none. */
-  get askedMs(): number | null {
-    return this.#askedMs;
-  }
-
-  /** The age of that dial or ping; 0 if there is none. */
-  get silentMs(): number {
-    return this.#askedMs === null ? 0 : this.#timers.nowMs() - this.#askedMs;
-  }
-
-  /** The time for which the node of an open socket has had no leader; 0 if it has one. */
-  get leaderlessMs(): number {
-    return this.#from.leaderId === null ? this.#timers.nowMs() - this.#ledMs : 0;
-  }
-
-  /** Whether its node has no leader, and has let a request wait for long. */
-  get isStuck(): boolean {
-    if (this.#from.leaderId !== null) return false;
-    const [oldest] = this.#listeners.values();
-    return this.#timers.nowMs() - (oldest?.sentMs ?? Infinity) >= SLOW_MS;
-  }
-
-  /** Whether it is retired or closed. */
-  get isEnded(): boolean {
-    return this.#state === "retired" || this.#state === "closed";
-  }
-
-  /** Whether it carries a request or a watch. */
-  get isBusy(): boolean {
-    return this.#listeners.size > 0 || this.hasWatches;
-  }
-
-  /** Whether it is idle and does not keep the process alive, and the node owes it nothing. */
-  get isAtRest(): boolean {
-    return !this.#isReferenced && this.#owedMs === null && "setReferenced" in this.#socket;
-  }
-
-  /** Whether it carries a watch. */
-  get hasWatches(): boolean {
-    return this.#watches.size > 0;
-  }
-
-  /** The node at the other end, its cluster and its leader. */
-  get from(): ResponseSource {
-    return this.#from;
-  }
-
-  /** The time of the last message, by the timers' clock. */
-  get heardMs(): number {
-    return this.#heardMs;
-  }
-
-  /** The age of that message. */
-  get quietMs(): number {
-    return this.#timers.nowMs() - this.#heardMs;
+  constructor(context: SocketContext) {
+    this.#context = context;
   }
 
   /**
@@ -195,20 +86,15 @@ export class Socket {
     const text = messageText({ id, ...fields });
     if (text.length > FRAME_LENGTH_MAX || isTooDeep(text)) return null;
     this.#ids = id;
-    if (this.#state === "closed") {
+    if (this.#outgoing === null) {
       listener?.(null);
       return id;
     }
-    const nowMs = this.#timers.nowMs();
-    if (listener !== undefined) {
-      listener.sentMs = nowMs;
-      this.#listeners.set(id, listener);
-    }
-    this.#owedMs ??= nowMs;
+    if (listener !== undefined) this.#requests.set(id, listener);
     this.#outgoing.push(text);
     // Requests of the same turn of the event loop share a frame. Fake timers would hold `queueMicrotask`.
     if (this.#outgoing.length === 1) void Promise.resolve().then(() => this.#flush());
-    this.#onUse();
+    this.#context.onRequest(listener);
     return id;
   }
 
@@ -219,114 +105,38 @@ export class Socket {
 
   /** Ignores all further messages of a request or watch. */
   forget(id: number): void {
-    this.#listeners.delete(id);
+    this.#requests.delete(id);
     this.#watches.delete(id);
-    this.#onUse();
+    this.#context.onForget();
   }
 
-  /** Pings a node that has been slow to respond. Its answer tells a slow request from a dead connection. */
-  maybePing(): void {
-    if (this.#owedMs !== null && this.#timers.nowMs() - this.#owedMs >= SLOW_MS) this.#ping();
-  }
-
-  /** Ends its watches, and counts as silent until the next message. */
-  doubt(): void {
-    this.#isDoubted = true;
-    this.#ping();
-    this.#endWatches();
-  }
-
-  /** Ends its watches, and closes it after the last response to a request. */
-  retire({ isStranded = false } = {}): void {
-    if (this.isEnded) return;
-    this.#state = "retired";
-    this.#onChange();
-    this.#endWatches();
-    if (isStranded) this.#listeners.forEach((listener) => listener.onStranded?.());
-  }
-
-  close(): void {
-    this.#end();
-    this.#socket.close(1000);
-  }
-
-  #endWatches(): void {
-    for (const [id, listener] of [...this.#watches]) {
-      this.forget(id);
-      listener(null);
+  /** Passes the messages of a frame to their listeners, and those without an id to `onNotice`. */
+  receive(frame: unknown, onNotice: (message: SocketMessage) => void): void {
+    for (const message of messagesIn(frame)) {
+      const { id, watch } = message;
+      if (typeof watch === "number") this.#watches.get(watch)?.(message);
+      else if (typeof id === "number") {
+        const listener = this.#requests.get(id);
+        this.#requests.delete(id);
+        listener?.(message);
+      } else onNotice(message);
     }
-    this.#onUse();
   }
 
-  /** Makes it keep the process alive just while it is busy or doubted. */
-  #onUse(): void {
-    if (this.#state === "retired" && !this.isBusy) return this.close();
-    if (this.#state !== "open") return;
-    const isNeeded = this.isBusy || this.#isDoubted;
-    if (this.#isReferenced !== isNeeded) {
-      this.#isReferenced = isNeeded;
-      this.#socket.setReferenced?.(this.#isReferenced);
-      this.#onChange();
-    } else if (!this.#isReferenced) this.#onChange();
-  }
-
-  #ping(): void {
-    if (this.#askedMs !== null) return;
-    this.#askedMs = this.#timers.nowMs();
-    this.request({ op: "ping" });
-  }
-
-  #onHeard(): void {
-    this.#owedMs = this.#listeners.size > 0 ? this.#heardMs : null;
-    if (this.#askedMs !== null && this.#state === "open") {
-      this.#askedMs = null;
-      this.#isDoubted = false;
-      this.#onChange();
-    }
-    this.#onUse();
-  }
-
-  #onMessage(message: SocketMessage): void {
-    const { type, id, watch, membersIndex } = message;
-    if (typeof watch === "number") this.#watches.get(watch)?.(message);
-    else if (typeof id === "number") {
-      const listener = this.#listeners.get(id);
-      this.#listeners.delete(id);
-      listener?.(message);
-    } else if (type === "hello" || type === "leader") {
-      if (type === "hello" && this.#state === "opening") {
-        this.#state = "open";
-        this.#openedMs = this.#ledMs = this.#heardMs;
-      }
-      if (this.#from.leaderId !== null) this.#ledMs = this.#heardMs;
-      this.#from = {
-        nodeId: textIn(message, "nodeId") ?? this.#from.nodeId,
-        clusterId: textIn(message, "clusterId") ?? this.#from.clusterId ?? null,
-        storeId: textIn(message, "storeId"),
-        membersIndex: typeof membersIndex === "number" ? membersIndex : null,
-        leaderId: textIn(message, "leaderId"),
-      };
-    }
+  /** Tells all listeners that the connection has ended, and sends nothing further. */
+  end(): void {
+    const listeners = [...this.#requests.values(), ...this.#watches.values()];
+    this.#outgoing = null;
+    this.#requests.clear();
+    this.#watches.clear();
+    for (const listener of listeners) listener(null);
   }
 
   #flush(): void {
-    if (this.#state === "closed") return;
-    const outgoing = this.#outgoing;
-    this.#outgoing = [];
-    for (const messages of framesOf(outgoing)) {
+    for (const messages of framesOf(this.#outgoing?.splice(0) ?? [])) {
       const [first = ""] = messages;
-      this.#socket.send(messages.length === 1 ? first : `[${messages.join(",")}]`);
+      this.#context.send(messages.length === 1 ? first : `[${messages.join(",")}]`);
     }
-  }
-
-  #end(): void {
-    if (this.#state === "closed") return;
-    this.#state = "closed";
-    const listeners = [...this.#listeners.values(), ...this.#watches.values()];
-    this.#listeners.clear();
-    this.#watches.clear();
-    for (const listener of listeners) listener(null);
-    this.#onChange();
   }
 }
 
@@ -366,9 +176,4 @@ function messagesIn(data: unknown): readonly SocketMessage[] {
   const parsed = parseJson(data);
   const all: readonly unknown[] = Array.isArray(parsed) ? parsed : [parsed];
   return all.filter((each): each is SocketMessage => typeof each === "object" && each !== null);
-}
-
-function textIn(message: SocketMessage, name: string): string | null {
-  const value = message[name];
-  return typeof value === "string" ? value : null;
 }

@@ -4,7 +4,8 @@ import { isFailure, isWatchMessage } from "../wire/response_checks.ts";
 import { unrecognized } from "./attempt.ts";
 import { SILENT_MS_MAX } from "./limits.ts";
 import { LimitError } from "../time/request_scope.ts";
-import type { Socket, SocketMessage } from "./socket.ts";
+import type { SocketMessage } from "./socket.ts";
+import type { Subchannel } from "./subchannel.ts";
 import type { WatchMessage } from "../wire/watch_message.ts";
 import { WatchBroken, type WatchFields } from "./watch_stream.ts";
 
@@ -15,15 +16,16 @@ const WAITING_MAX = 1_024;
 
 /** A watch on an open socket. */
 export class SocketWatch {
-  readonly #socket: Socket;
+  readonly #subchannel: Subchannel;
   readonly #waiting: (SocketMessage | null)[] = [];
   #wake: () => void = () => {};
   readonly #watch: number | null;
   #isFull = false;
   #isCanceled = false;
 
-  constructor(socket: Socket, fields: WatchFields, signal: AbortSignal) {
-    this.#socket = socket;
+  constructor(subchannel: Subchannel, fields: WatchFields, signal: AbortSignal) {
+    this.#subchannel = subchannel;
+    const { socket } = subchannel;
     const { prevKv, ...others } = fields;
     const asked = { op: "watch", ...others, ...prevKv === undefined ? {} : { prevKv: true } };
     // The response and the events have the same id.
@@ -34,7 +36,9 @@ export class SocketWatch {
     signal.addEventListener("abort", () => {
       this.#push(null);
       // The next watch would only wait as long in a connection on which nothing arrives.
-      if (signal.reason instanceof LimitError && socket.quietMs >= SILENT_MS_MAX) socket.retire();
+      if (signal.reason instanceof LimitError && subchannel.quietMs >= SILENT_MS_MAX) {
+        subchannel.retire();
+      }
       // A consumer that has stopped reading would leave the socket busy.
       this.#cancel();
     }, { once: true });
@@ -44,7 +48,7 @@ export class SocketWatch {
     try {
       const first = await this.#next();
       if (first === null) throw broken();
-      yield { type: "opened", from: this.#socket.from, isAnnounced: true };
+      yield { type: "opened", from: this.#subchannel.from, isAnnounced: true };
       const begun = startOf(first);
       yield begun;
       if (begun.type === "compacted") return;
@@ -57,7 +61,7 @@ export class SocketWatch {
           throw new WatchBroken({ ...message.error, kind: "responded" });
         }
         if (!isWatchMessage(message)) throw new WatchBroken(unrecognized(200));
-        const { leaderId } = this.#socket.from;
+        const { leaderId } = this.#subchannel.from;
         yield message.type === "bookmark" ? { ...message, leaderId } : message;
       }
     } finally {
@@ -83,8 +87,8 @@ export class SocketWatch {
   #cancel(): void {
     if (this.#watch === null || this.#isCanceled) return;
     this.#isCanceled = true;
-    this.#socket.forget(this.#watch);
-    this.#socket.request({ op: "cancel", watch: this.#watch });
+    this.#subchannel.socket.forget(this.#watch);
+    this.#subchannel.socket.request({ op: "cancel", watch: this.#watch });
   }
 }
 

@@ -3,7 +3,7 @@
 import { runInNewContext } from "node:vm";
 import { assertEquals } from "@std/assert";
 import { classifyNetworkError } from "../../../client/wire/network_failure.ts";
-import { Socket } from "../../../client/connection/socket.ts";
+import { Subchannel } from "../../../client/connection/subchannel.ts";
 import { withCause } from "../../../client/kv_error.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 
@@ -15,7 +15,8 @@ Deno.test("a socket sends a request although queueMicrotask is replaced", async 
     close() {},
     addEventListener() {},
   });
-  const socket = new Socket("http://n1.test", { open, timers, onAnnounced() {}, onChange() {} });
+  const context = { open, timers, onAnnounced() {}, onChange() {} };
+  const { socket } = new Subchannel("http://n1.test", context);
   const { queueMicrotask } = globalThis;
   globalThis.queueMicrotask = () => {};
   try {

@@ -107,7 +107,7 @@ export const CLIENT: readonly Mutant[] = [
     row: "own 261",
     bug: "a client sends a change over the socket of another store",
     file: "client/connection/socket_channel.ts",
-    anchor: "isOtherStore(store, socket.from)",
+    anchor: "isOtherStore(store, subchannel.from)",
     replacement: "isOtherStore(store, {})",
     killer: {
       harness: "test",

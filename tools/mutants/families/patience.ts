@@ -101,8 +101,8 @@ export const PATIENCE: readonly Mutant[] = [
     row: "own 408",
     bug: "watches wait on a silent socket although its node responds",
     file: "client/connection/channel.ts",
-    anchor: "sockets.isSilent && !this.#http.isUpSince(sockets.troubledMs)",
-    replacement: "sockets.isSilent",
+    anchor: " && !this.#http.isUpSince(sockets.outageStartMs)",
+    replacement: "",
     killer: {
       harness: "test",
       file: CHANNEL,
@@ -125,8 +125,8 @@ export const PATIENCE: readonly Mutant[] = [
     row: "own 410",
     bug: "one lost request holds back a node that responds",
     file: "client/connection/http_channel.ts",
-    anchor: "this.#isDown ||= this.#responses === responses",
-    replacement: "this.#isDown = this.#responses >= responses",
+    anchor: "if (this.#responses === responses)",
+    replacement: "if (this.#responses >= responses)",
     killer: {
       harness: "test",
       file: CHANNEL,
@@ -148,9 +148,9 @@ export const PATIENCE: readonly Mutant[] = [
   {
     row: "own 459",
     bug: "a client stays with a node that is cut off behind a proxy",
-    file: "client/connection/socket_channel.ts",
-    anchor: "socket.leaderlessMs < SLOW_MS &&",
-    replacement: "socket.leaderlessMs <= Infinity &&",
+    file: "client/connection/subchannel.ts",
+    anchor: "this.#ageOf(this.#ledMs) >= SLOW_MS",
+    replacement: "this.#ageOf(this.#ledMs) > Infinity",
     killer: {
       harness: "test",
       file: SOCKETS,

@@ -1,0 +1,144 @@
+// The states of the connections to a node, and their transitions. All times are those of the client's timers.
+//
+// One WebSocket (subchannel.ts). It can close in any state:
+//
+//               heard           doubted, or a ping is slow
+//   connecting ──────► ready ◄─────────────────────────────► suspect
+//                        │                heard                 │
+//                        └─────────────► draining ◄─────────────┘
+//                            retired        │        retired
+//                                           └──► closed, after the last response
+//
+// The dial of the next one (socket_channel.ts). A suspect socket stays until that has opened:
+//
+//         started                failed
+//   idle ◄───────► connecting ◄─────────► backoff
+//         opened                started
+//
+// HTTP (http_channel.ts):
+//
+//         dialed              responded           lost
+//   idle ───────► connecting ──────────► ready ◄───────────► suspect
+//                     │                         responded       ▲
+//                     └─────────────────── lost ────────────────┘
+
+import { redialDelayMs } from "../time/backoff.ts";
+import { CHECK_MS_MIN, SLOW_MS } from "./limits.ts";
+
+/** The times of a socket's dial, and of the node's `hello`. */
+interface Opening {
+  readonly dialedMs: number;
+  readonly openedMs: number;
+}
+
+/** The state of a socket. `askedMs` is the time of a dial or ping after which nothing has arrived. */
+export type SocketState =
+  | { readonly kind: "connecting"; readonly askedMs: number }
+  /** Only this state takes new requests. */
+  | { readonly kind: "ready"; readonly askedMs: number | null; readonly opening: Opening }
+  | {
+    readonly kind: "suspect";
+    readonly askedMs: number;
+    readonly opening: Opening;
+    readonly cause: "slow_ping" | Doubt;
+  }
+  | { readonly kind: "draining" | "closed"; readonly askedMs: number | null };
+
+/** A reason to suspect a socket before its ping is slow. */
+export type Doubt = "long_idle" | "unanswered_request";
+
+/** An event in the life of a socket. */
+export type SocketEvent = "heard" | "pinged" | "time_passed" | Doubt | "retired" | "closed";
+
+/** Returns the state of a socket after an event. */
+export function nextSocketState(
+  state: SocketState,
+  { event, nowMs }: { readonly event: SocketEvent; readonly nowMs: number },
+): SocketState {
+  const { kind, askedMs } = state;
+  if (kind === "closed") return state;
+  switch (event) {
+    case "heard": {
+      if (askedMs === null || kind === "draining") return state;
+      const opening = "opening" in state ? state.opening : { dialedMs: askedMs, openedMs: nowMs };
+      return { kind: "ready", askedMs: null, opening };
+    }
+    case "pinged":
+      return askedMs === null ? { ...state, askedMs: nowMs } : state;
+    case "time_passed":
+      if (kind !== "ready" || askedMs === null || nowMs - askedMs < SLOW_MS) return state;
+      return { ...state, kind: "suspect", askedMs, cause: "slow_ping" };
+    case "long_idle":
+    case "unanswered_request":
+      if (kind !== "ready" && kind !== "suspect") return state;
+      return { ...state, kind: "suspect", askedMs: askedMs ?? nowMs, cause: event };
+    case "retired":
+      return { kind: "draining", askedMs };
+    case "closed":
+      return { kind: "closed", askedMs };
+  }
+}
+
+/** Returns the time after a socket's dial or ping for which requests wait, before they also try HTTP. */
+export function patienceMsOf(state: SocketState): number {
+  if (state.kind === "connecting") return SLOW_MS;
+  if (state.kind !== "suspect" || state.cause !== "long_idle") return 0;
+  // The dial has taken at least two round trips, and the ping takes one.
+  const { dialedMs, openedMs } = state.opening;
+  return Math.min(Math.max(CHECK_MS_MIN, openedMs - dialedMs), SLOW_MS);
+}
+
+/** The state between two dials. A backoff allows the next from `untilMs` on. */
+type Pause =
+  | { readonly kind: "idle" }
+  | { readonly kind: "backoff"; readonly failures: number; readonly untilMs: number };
+
+/** The state of a channel's dial. */
+export type DialState<Socket> =
+  | Pause
+  | { readonly kind: "connecting"; readonly socket: Socket; readonly after: Pause };
+
+/** An event of a dial. One that fails beside a ready socket was `needless`, and does not count. */
+export type DialEvent<Socket> =
+  | { readonly kind: "started"; readonly socket: Socket }
+  | { readonly kind: "opened" | "needless" }
+  | { readonly kind: "failed"; readonly nowMs: number; readonly random: number };
+
+/** Returns the state of a dial after an event. */
+export function nextDialState<Socket>(
+  state: DialState<Socket>,
+  event: DialEvent<Socket>,
+): DialState<Socket> {
+  const pause = pauseOf(state);
+  switch (event.kind) {
+    case "started":
+      return { kind: "connecting", socket: event.socket, after: pause };
+    case "opened":
+      return { kind: "idle" };
+    case "needless":
+      return pause;
+    case "failed": {
+      const failures = pause.kind === "backoff" ? pause.failures + 1 : 1;
+      const untilMs = event.nowMs + redialDelayMs(failures, event.random);
+      return { kind: "backoff", failures, untilMs };
+    }
+  }
+}
+
+/** Returns the state in which the last dial that has ended left its channel. */
+export function pauseOf(state: DialState<unknown>): Pause {
+  return state.kind === "connecting" ? state.after : state;
+}
+
+/** The state of HTTP. While it is suspect, requests wait for a response to a probe. */
+export type HttpState = "idle" | "connecting" | "ready" | "suspect" | "closed";
+
+/** Returns the state of HTTP after an event. An exchange is `lost` if nothing has arrived since it began. */
+export function nextHttpState(
+  state: HttpState,
+  event: "dialed" | "responded" | "lost" | "closed",
+): HttpState {
+  if (state === "closed" || event === "closed") return "closed";
+  if (event === "dialed") return state === "idle" ? "connecting" : state;
+  return event === "responded" ? "ready" : "suspect";
+}

@@ -1,0 +1,220 @@
+// One WebSocket to a node, from its dial to its end. It turns what happens into the events of states.ts.
+
+import { OPERATIONS } from "@raftkv/core/api";
+import type { Timers } from "../time/timers.ts";
+import type { ResponseSource } from "../wire/response_source.ts";
+import { SLOW_MS } from "./limits.ts";
+import { type ClientSocket, type OpenSocket, Socket, type SocketMessage } from "./socket.ts";
+import { type Doubt, nextSocketState, type SocketEvent, type SocketState } from "./states.ts";
+
+const PROTOCOL = "raftkv.v1";
+
+/** The options of a {@linkcode Subchannel}. */
+export interface SubchannelContext {
+  readonly open: OpenSocket;
+  readonly timers: Timers;
+  /** Called when a node announces a new leader, new members or the id of its store. */
+  readonly onAnnounced: (endpoint: string, from: ResponseSource) => void;
+  /** Called when the socket has opened, ended, become busy or idle, or been heard after a silence. */
+  readonly onChange: () => void;
+}
+
+/** A connection to a node, and its state. */
+export class Subchannel {
+  readonly socket: Socket;
+  /** Resolves when the connection is closed. */
+  readonly closed: Promise<void>;
+  readonly #endpoint: string;
+  readonly #context: SubchannelContext;
+  readonly #webSocket: ClientSocket;
+  #state: SocketState;
+  #from: ResponseSource = { nodeId: null, leaderId: null };
+  #isReferenced = true;
+  /** The time at which the node has sent its `hello`, or has last had a leader; null before that. */
+  #ledMs: number | null = null;
+  #heardMs: number;
+  /** The time since which the node owes a message; null if it owes none. */
+  #owedMs: number | null = null;
+
+  /** Connects to the node at a base URL. */
+  constructor(endpoint: string, context: SubchannelContext) {
+    const { open, timers } = context;
+    this.#endpoint = endpoint;
+    this.#context = context;
+    this.#heardMs = timers.nowMs();
+    this.#state = { kind: "connecting", askedMs: this.#heardMs };
+    const webSocket = open(endpoint.replace(/^http/, "ws") + OPERATIONS.webSocket.path, PROTOCOL);
+    this.#webSocket = webSocket;
+    this.socket = new Socket({
+      send: (frame) => webSocket.send(frame),
+      onRequest: (listener) => {
+        const nowMs = timers.nowMs();
+        if (listener !== undefined) listener.sentMs = nowMs;
+        this.#owedMs ??= nowMs;
+        this.#onUse();
+      },
+      onForget: () => this.#onUse(),
+    });
+    webSocket.addEventListener("message", ({ data }) => this.#onFrame(data));
+    this.closed = new Promise((resolve) => {
+      const onEnded = () => {
+        this.#end();
+        resolve();
+      };
+      webSocket.addEventListener("close", onEnded);
+      // In some runtimes, no close event follows a failed dial.
+      webSocket.addEventListener("error", onEnded);
+    });
+  }
+
+  get state(): SocketState {
+    if (this.#state.askedMs !== null) this.#apply("time_passed");
+    return this.#state;
+  }
+
+  /** The node at the other end, its cluster and its leader. */
+  get from(): ResponseSource {
+    return this.#from;
+  }
+
+  /**
+   * `busy`: it carries a request or a watch. `parked`: it is owed nothing, lets the process end, and closes
+   * by itself after `KEEP_MS`. `unused`: it is neither, so an idle client must close it.
+   */
+  get use(): "busy" | "unused" | "parked" {
+    if (this.socket.requests.size + this.socket.watches.size > 0) return "busy";
+    const isReleased = !this.#isReferenced && "setReferenced" in this.#webSocket;
+    return isReleased && this.#owedMs === null ? "parked" : "unused";
+  }
+
+  /**
+   * The reason why another node would serve better, once it has lasted for `SLOW_MS`. Most elections are over
+   * sooner. But a node whose disk hangs is `stuck`: it has let a request wait before it names no leader.
+   */
+  get trouble(): "stuck" | "leaderless" | "silent" | null {
+    if (this.#from.leaderId === null) {
+      const [oldest] = this.socket.requests.values();
+      if (this.#ageOf(oldest?.sentMs ?? null) >= SLOW_MS) return "stuck";
+      if (this.#ageOf(this.#ledMs) >= SLOW_MS) return "leaderless";
+    }
+    return this.silentMs >= SLOW_MS ? "silent" : null;
+  }
+
+  /** The age of the dial or ping to which nothing has arrived; 0 if there is none. */
+  get silentMs(): number {
+    return this.#ageOf(this.#state.askedMs);
+  }
+
+  /** The age of the last message. */
+  get quietMs(): number {
+    return this.#ageOf(this.#heardMs);
+  }
+
+  /** Whether it is ready, and a message has arrived after a time. */
+  isHeardSince(timeMs: number): boolean {
+    return this.#heardMs > timeMs && this.state.kind === "ready";
+  }
+
+  /** Pings a node that has been slow to respond. Its answer tells a slow request from a dead connection. */
+  maybePing(): void {
+    if (this.#ageOf(this.#owedMs) >= SLOW_MS) this.#ping();
+  }
+
+  /** Pings the node and ends the watches. The socket is suspect until the next message. */
+  doubt(cause: Doubt): void {
+    this.#ping();
+    this.#apply(cause);
+    this.#endWatches();
+  }
+
+  /** Ends its watches, and closes it after the last response to a request. */
+  retire({ isStranded = false } = {}): void {
+    if (hasEnded(this.#state)) return;
+    this.#apply("retired");
+    this.#context.onChange();
+    this.#endWatches();
+    if (isStranded) this.socket.requests.forEach((listener) => listener.onStranded?.());
+  }
+
+  close(): void {
+    this.#end();
+    this.#webSocket.close(1000);
+  }
+
+  /** Returns whether the event has changed the state. */
+  #apply(event: SocketEvent): boolean {
+    const before = this.#state;
+    this.#state = nextSocketState(before, { event, nowMs: this.#context.timers.nowMs() });
+    return this.#state !== before;
+  }
+
+  #ageOf(timeMs: number | null): number {
+    return timeMs === null ? 0 : this.#context.timers.nowMs() - timeMs;
+  }
+
+  #ping(): void {
+    if (this.#apply("pinged")) this.socket.request({ op: "ping" });
+  }
+
+  #onFrame(frame: unknown): void {
+    if (this.#state.kind === "closed") return;
+    this.#heardMs = this.#context.timers.nowMs();
+    this.socket.receive(frame, (message) => this.#onNotice(message));
+    this.#owedMs = this.socket.requests.size > 0 ? this.#heardMs : null;
+    const hasHello = this.#ledMs !== null;
+    if (hasHello && this.#apply("heard")) this.#context.onChange();
+    this.#onUse();
+  }
+
+  #onNotice(message: SocketMessage): void {
+    const { type, membersIndex } = message;
+    if (type !== "hello" && type !== "leader") return;
+    if (type === "hello" || this.#from.leaderId !== null) this.#ledMs = this.#heardMs;
+    this.#from = {
+      nodeId: textIn(message, "nodeId") ?? this.#from.nodeId,
+      clusterId: textIn(message, "clusterId") ?? this.#from.clusterId ?? null,
+      storeId: textIn(message, "storeId"),
+      membersIndex: typeof membersIndex === "number" ? membersIndex : null,
+      leaderId: textIn(message, "leaderId"),
+    };
+    if (type === "leader" && !hasEnded(this.#state)) {
+      this.#context.onAnnounced(this.#endpoint, this.#from);
+    }
+  }
+
+  /** Closes it once it has drained. Until then it keeps the process alive just while it is busy or doubted. */
+  #onUse(): void {
+    const state = this.#state;
+    const isBusy = this.use === "busy";
+    if (state.kind === "draining" && !isBusy) return this.close();
+    if (state.kind !== "ready" && state.kind !== "suspect") return;
+    const isNeeded = isBusy || (state.kind === "suspect" && state.cause !== "slow_ping");
+    if (isNeeded && this.#isReferenced) return;
+    if (isNeeded !== this.#isReferenced) this.#webSocket.setReferenced?.(isNeeded);
+    this.#isReferenced = isNeeded;
+    this.#context.onChange();
+  }
+
+  #endWatches(): void {
+    for (const [id, listener] of [...this.socket.watches]) {
+      this.socket.forget(id);
+      listener(null);
+    }
+    this.#onUse();
+  }
+
+  #end(): void {
+    if (!this.#apply("closed")) return;
+    this.socket.end();
+    this.#context.onChange();
+  }
+}
+
+function hasEnded({ kind }: SocketState): boolean {
+  return kind === "draining" || kind === "closed";
+}
+
+function textIn(message: SocketMessage, name: string): string | null {
+  const value = message[name];
+  return typeof value === "string" ? value : null;
+}
