@@ -7,23 +7,20 @@
 
 import { isDatabaseName, OPERATIONS } from "@raftkv/core/api";
 import type { Fetch } from "../connection/http.ts";
-import { AccessToken, type TokenSource } from "../connection/access_token.ts";
-import { reporterOf } from "../request/reporter.ts";
-import { Connections } from "../connection/connections.ts";
-import { Discovery } from "../nodes/discovery.ts";
-import { EndpointPicker } from "../nodes/endpoint_picker.ts";
+import type { TokenSource } from "../connection/access_token.ts";
+import type { Discovery } from "../nodes/discovery.ts";
+import type { EndpointPicker } from "../nodes/endpoint_picker.ts";
 import { Limiter } from "../request/limiter.ts";
 import { onAbort, RequestScope } from "../time/request_scope.ts";
 import type { Call } from "../wire/operation.ts";
 import { Requester } from "../request/requester.ts";
 import { hasShape, isStream } from "../wire/response_checks.ts";
 import { backoffMs } from "../time/backoff.ts";
-import { systemTimers, type Timers } from "../time/timers.ts";
-import { transportOf } from "../runtime/transport.ts";
+import type { Timers } from "../time/timers.ts";
 import { isBytes } from "../wire/raw_json.ts";
 import { KvError } from "../kv_error.ts";
 import type { ConnectOptions } from "../options.ts";
-import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "../request_options.ts";
+import { createParts } from "../parts.ts";
 import { framesOf, latestOf } from "./watch_frames.ts";
 import { WatchPools } from "./watch_pools.ts";
 
@@ -63,24 +60,11 @@ export class KvConnectClient implements AsyncDisposable {
    * @throws {TypeError} if an endpoint, the token or a certificate cannot be used
    */
   constructor(options: ConnectOptions<TokenSource>) {
-    const { random = Math.random, timers = systemTimers, discover: isLearning = true } = options;
-    const endpoints = new EndpointPicker(options.endpoints, random);
-    const timeoutMs = timeoutMsOf(options, TIMEOUT_MS_DEFAULT);
-    const token = new AccessToken(options.token, timers);
-    const { onWait } = reporterOf(timers, options.onError);
-    const transport = transportOf({ ...options, token, webSocket: false });
-    const { fetch, mayReach } = transport;
-    const connections = new Connections(transport, {
-      timers,
-      random,
-      store: () => endpoints.stores.current,
-      mayBeProxy: () => false,
-      onAnnounced() {},
-    });
-    const { send } = connections;
-    const shared = { send, timers, endpoints, token, onWait, closed: this.#closing.signal };
-    const discovery = new Discovery({ ...shared, isLearning, mayReach });
-    const context = { ...shared, random, discovery, timeoutMs, attemptStepMs: ATTEMPT_STEP_MS };
+    const { context, connections: { send }, requester, fetch, release } = createParts(
+      { ...options, webSocket: false },
+      { closed: this.#closing.signal, attemptStepMs: ATTEMPT_STEP_MS },
+    );
+    const { timers, random, endpoints, discovery, timeoutMs, token } = context;
     const limiter = () =>
       new Limiter({ timers, slots: IN_FLIGHT_MAX, obstacle: () => this.obstacle });
     this.timers = timers;
@@ -90,15 +74,10 @@ export class KvConnectClient implements AsyncDisposable {
     this.#timeoutMs = timeoutMs;
     this.#requesterOn = (fetch) =>
       new Requester({ ...context, send: (endpoint, attempt) => send(endpoint, attempt, fetch) });
-    this.#requester = this.#requesterOn(fetch);
+    this.#requester = requester;
     this.#limiters = { reads: limiter(), writes: limiter(), watches: limiter() };
     this.#pools = new WatchPools({ ...options, token }, fetch);
-    this.#release = async () => {
-      await Promise.all([discovery.settled(), connections.close()]);
-      token.close();
-      transport.close();
-      await options.onClose?.();
-    };
+    this.#release = release;
   }
 
   /** The reason why reads and writes are being retried; undefined if none are. */

@@ -1,0 +1,71 @@
+// Assembles the parts with which every kind of client reaches a cluster.
+
+import { AccessToken, type TokenSource } from "./connection/access_token.ts";
+import { Connections } from "./connection/connections.ts";
+import type { Fetch } from "./connection/http.ts";
+import { Discovery } from "./nodes/discovery.ts";
+import { EndpointPicker } from "./nodes/endpoint_picker.ts";
+import type { ConnectOptions } from "./options.ts";
+import { reporterOf } from "./request/reporter.ts";
+import { Requester, type RequesterContext } from "./request/requester.ts";
+import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "./request_options.ts";
+import { transportOf } from "./runtime/transport.ts";
+import { systemTimers } from "./time/timers.ts";
+
+/** The parts of one client. */
+export interface ClientParts {
+  readonly context: RequesterContext & ReturnType<typeof reporterOf>;
+  readonly connections: Connections;
+  readonly requester: Requester;
+  /** Its `fetch`, with its token and certificates. */
+  readonly fetch: Fetch;
+  readonly hasSockets: boolean;
+  /** Closes the connections. The client has aborted `closed`. */
+  readonly release: () => Promise<void>;
+}
+
+/**
+ * Creates the parts of a client. They connect at the first request.
+ *
+ * @throws {TypeError} if an endpoint, the token or a certificate cannot be used
+ */
+export function createParts(
+  options: ConnectOptions<TokenSource>,
+  own: Pick<RequesterContext, "closed" | "attemptStepMs">,
+): ClientParts {
+  const random = options.random ?? Math.random;
+  const timers = options.timers ?? systemTimers;
+  const endpoints = new EndpointPicker(options.endpoints, random);
+  const timeoutMs = timeoutMsOf(options, TIMEOUT_MS_DEFAULT);
+  const token = new AccessToken(options.token, timers);
+  const reporter = reporterOf(timers, options.onError);
+  const transport = transportOf({ ...options, token });
+  const connections = new Connections(transport, {
+    timers,
+    random,
+    store: () => endpoints.stores.current,
+    mayBeProxy: (endpoint) => endpoints.proxyUrls.includes(endpoint),
+    onAnnounced: (endpoint, from) => void discovery.onResponse(endpoint, from),
+  });
+  const shared = { ...own, send: connections.send, timers, endpoints };
+  const isLearning = options.discover !== false;
+  const discovery: Discovery = new Discovery({
+    ...shared,
+    isLearning,
+    mayReach: transport.mayReach,
+  });
+  const context = { ...shared, ...reporter, random, discovery, timeoutMs, token };
+  return {
+    context,
+    connections,
+    requester: new Requester(context),
+    fetch: transport.fetch,
+    hasSockets: transport.webSocket !== false,
+    async release() {
+      await Promise.all([discovery.settled(), connections.close()]);
+      token.close();
+      transport.close();
+      await options.onClose?.();
+    },
+  };
+}
