@@ -1,11 +1,7 @@
-/**
- * Chooses among the runtimes. `deno.ts`, `node.ts` and `web.ts` each say what one offers. Each function here
- * chooses one offer, so that a page's bundle has only those that it uses.
- *
- * Nothing in this folder imports a module of a runtime, so a bundle for a browser builds.
- *
- * @module
- */
+// Chooses among the runtimes. `deno.ts`, `node.ts` and `web.ts` each say what one offers. Each function here
+// chooses one offer, so that a page's bundle has only those that it uses.
+//
+// Nothing in this folder imports a module of a runtime, so a bundle for a browser builds.
 
 import type { Fetch } from "../connection/http.ts";
 import * as deno from "./deno.ts";

@@ -1,10 +1,6 @@
-/**
- * Deno offers a `fetch` with certificates and HTTP/2, and TCP for the client's own WebSocket. It asks for
- * permissions, and follows the variables of a proxy. Its own `WebSocket` serves where a proxy or a mock must
- * get the connection.
- *
- * @module
- */
+// Deno offers a `fetch` with certificates and HTTP/2, and TCP for the client's own WebSocket. It asks for
+// permissions, and follows the variables of a proxy. Its own `WebSocket` serves where a proxy or a mock must
+// get the connection.
 
 import type { Fetch } from "../connection/http.ts";
 import type { OpenSocket } from "../connection/socket.ts";

@@ -62,6 +62,10 @@ export const DIFFERENCES: readonly Difference[] = [
         "the scenario leader_disk_hangs.txt plays as written",
         "the scenario single_server_bug.txt plays as written",
       ],
+      "92b887b7:tests/core/raft/scenarios_test.ts": [
+        "the scenario leader_disk_hangs.txt plays as written",
+        "the scenario single_server_bug.txt plays as written",
+      ],
     },
   },
 ];
