@@ -4,7 +4,7 @@
 //   limits of their own (limits.ts).
 // - An attempt that is no longer needed leaves its connection open.
 // - Late renewals share one spare socket, on which they overtake the program's data.
-// - An idle client keeps no timer and no dial, and no socket that would keep its process alive.
+// - An idle client has no timer, dial or socket that would keep its process alive.
 //
 // Each node has a channel (channel.ts), which prefers a WebSocket (socket_channel.ts) to HTTP
 // (http_channel.ts). states.ts names their states, and ../runtime/ opens them. Nothing in this folder

@@ -3,7 +3,7 @@
 /** The time without a request or watch after which a socket is closed if it would keep the process alive. */
 export const IDLE_MS = 500;
 
-/** The same for any other socket. A node keeps an idle HTTP connection as long. */
+/** The same for any other (../runtime/idle_sockets.ts). A node keeps an idle HTTP connection as long. */
 export const KEEP_MS = 60_000;
 
 /** The time after which a dial or a ping is slow. The client then also tries HTTP. */

@@ -1,26 +1,22 @@
 // The states of the connections to a node, and their transitions. All times are those of the client's timers.
 //
-// One WebSocket (subchannel.ts). It can close in any state:
+// One WebSocket (subchannel.ts), which can close in any state:
 //
-//               heard           doubted, or a ping is slow
-//   connecting ──────► ready ◄─────────────────────────────► suspect
-//                        │                heard                 │
-//                        └─────────────► draining ◄─────────────┘
-//                            retired        │        retired
-//                                           └──► closed, after the last response
+//   connecting ── heard ──► ready ── doubted, or a ping is slow ──► suspect
+//                             │   ◄──────────── heard ─────────────    │
+//                             └─ retired ──► draining ◄──── retired ───┘
+//                                               └── last response ──► closed
 //
-// The dial of the next one (socket_channel.ts). A suspect socket stays until that has opened:
+// The dial of the next one (socket_channel.ts). A channel shows the state of its open socket, or else this:
 //
-//         started                failed
-//   idle ◄───────► connecting ◄─────────► backoff
-//         opened                started
+//   idle ── started ──► connecting ─── failed ──► backoff
+//        ◄── opened ───            ◄── started ──
 //
-// HTTP (http_channel.ts):
+// HTTP (http_channel.ts), which closes with its client:
 //
-//         dialed              responded           lost
-//   idle ───────► connecting ──────────► ready ◄───────────► suspect
-//                     │                         responded       ▲
-//                     └─────────────────── lost ────────────────┘
+//   idle ── dialed ──► connecting ── responded ──► ready ───── lost ────► suspect
+//                          │                             ◄── responded ──    ▲
+//                          └────────────────────── lost ─────────────────────┘
 
 import { redialDelayMs } from "../time/backoff.ts";
 import { CHECK_MS_MIN, SLOW_MS } from "./limits.ts";
@@ -34,7 +30,7 @@ interface Opening {
 /** The state of a socket. `askedMs` is the time of a dial or ping after which nothing has arrived. */
 export type SocketState =
   | { readonly kind: "connecting"; readonly askedMs: number }
-  /** Only this state takes new requests. */
+  /** Only this state takes new attempts and watches. */
   | { readonly kind: "ready"; readonly askedMs: number | null; readonly opening: Opening }
   | {
     readonly kind: "suspect";
@@ -42,6 +38,7 @@ export type SocketState =
     readonly opening: Opening;
     readonly cause: "slow_ping" | Doubt;
   }
+  /** These keep `askedMs`, from which the channel counts its outage. */
   | { readonly kind: "draining" | "closed"; readonly askedMs: number | null };
 
 /** A reason to suspect a socket before its ping is slow. */
@@ -80,7 +77,7 @@ export function nextSocketState(
 }
 
 /** Returns the time after a socket's dial or ping for which requests wait, before they also try HTTP. */
-export function patienceMsOf(state: SocketState): number {
+export function graceMsOf(state: SocketState): number {
   if (state.kind === "connecting") return SLOW_MS;
   if (state.kind !== "suspect" || state.cause !== "long_idle") return 0;
   // The dial has taken at least two round trips, and the ping takes one.

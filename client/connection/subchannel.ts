@@ -15,7 +15,7 @@ export interface SubchannelContext {
   readonly timers: Timers;
   /** Called when a node announces a new leader, new members or the id of its store. */
   readonly onAnnounced: (endpoint: string, from: ResponseSource) => void;
-  /** Called when the socket has opened, ended, become busy or idle, or been heard after a silence. */
+  /** Called at least when the socket has opened, ended, become busy or idle, or been heard after a silence. */
   readonly onChange: () => void;
 }
 
@@ -68,8 +68,7 @@ export class Subchannel {
   }
 
   get state(): SocketState {
-    if (this.#state.askedMs !== null) this.#apply("time_passed");
-    return this.#state;
+    return this.#state.askedMs === null ? this.#state : this.#stateAfter("time_passed");
   }
 
   /** The node at the other end, its cluster and its leader. */
@@ -141,10 +140,14 @@ export class Subchannel {
     this.#webSocket.close(1000);
   }
 
+  #stateAfter(event: SocketEvent): SocketState {
+    return nextSocketState(this.#state, { event, nowMs: this.#context.timers.nowMs() });
+  }
+
   /** Returns whether the event has changed the state. */
   #apply(event: SocketEvent): boolean {
     const before = this.#state;
-    this.#state = nextSocketState(before, { event, nowMs: this.#context.timers.nowMs() });
+    this.#state = this.#stateAfter(event);
     return this.#state !== before;
   }
 

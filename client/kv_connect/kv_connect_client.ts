@@ -60,8 +60,9 @@ export class KvConnectClient implements AsyncDisposable {
    * @throws {TypeError} if an endpoint, the token or a certificate cannot be used
    */
   constructor(options: ConnectOptions<TokenSource>) {
+    const { discover = true } = options;
     const { context, connections: { send }, requester, fetch, release } = createParts(
-      { ...options, webSocket: false },
+      { ...options, discover: Boolean(discover), webSocket: false },
       { closed: this.#closing.signal, attemptStepMs: ATTEMPT_STEP_MS },
     );
     const { timers, random, endpoints, discovery, timeoutMs, token } = context;
