@@ -28,7 +28,7 @@ export const RULE_FUNCTIONS = {
   "S-10": ["snapshot_demand.ts", "compactLog"],
   "M-3": ["quorum.ts", "quorumValue"],
   "M-5": ["membership_change.ts", "hasCaughtUp"],
-  "M-8": ["membership_change.ts", "retire"],
+  "M-8": ["leader.ts", "retire"],
   "Q-1": ["leader.ts", "confirmReads"],
   "Q-2": ["leader.ts", "confirmReads"],
 } as const;
