@@ -259,9 +259,10 @@ export class Registration implements AsyncDisposable {
     const hasLease = found?.lease === term.id;
     const isCreator = found !== null && found.createRevision === this.#written?.createRevision;
     // A restored store may have another lease with this id. Only the key shows that it is the same.
-    if (generation !== this.#generation && !(hasLease && isCreator)) throw unprovenError();
+    const isUnproven = generation !== this.#generation && !(hasLease && isCreator);
     // Stores without ids replace each other unnoticed. Another's key then shows that the lease is theirs.
-    if (hasLease && !isCreator && !this.#mayHaveWritten) throw unprovenError();
+    const isForeign = hasLease && !isCreator && !this.#mayHaveWritten;
+    if (isUnproven || isForeign) throw unprovenError();
     this.#generation = generation;
     this.#lifecycle.failure = undefined;
     const value = this.#values.newest;
