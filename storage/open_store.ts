@@ -61,6 +61,7 @@ import { findSegments, segmentFilesIn } from "./wal/segment_files.ts";
 import { type Pause, pauseFor } from "./snapshot/snapshot_throttle.ts";
 import { findSnapshots, type FoundSnapshot, tryLoading } from "./snapshot/find_snapshots.ts";
 import {
+  closeOnFailure,
   type Directory,
   type Lock,
   lockDirectory,
@@ -172,12 +173,10 @@ export async function openLocked(
   );
   const wal = new Wal({ directory, identity, segmentBytesMax, ...start });
   const { recovered, snapshots, lastApplied } = start;
-  // The snapshot replaces the log, so the next segment starts after it.
-  if (start.replacesLog) await wal.reset(recovered.base);
-  const reserve = await ReservedSpace.open(directory, {
-    sizeBytes,
-    pause: () => pause(0),
-    randomBytes,
+  const reserve = await closeOnFailure(wal, async () => {
+    // The snapshot replaces the log, so the next segment starts after it.
+    if (start.replacesLog) await wal.reset(recovered.base);
+    return await ReservedSpace.open(directory, { sizeBytes, pause: () => pause(0), randomBytes });
   });
   return new FileStore({
     directory,

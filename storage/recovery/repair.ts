@@ -19,7 +19,7 @@ import {
 } from "../snapshot/snapshot_header.ts";
 import { SnapshotStore } from "../snapshot/snapshot_store.ts";
 import { TermIndex } from "../wal/term_index.ts";
-import { type Directory, type File, NoSpaceError } from "../vfs/vfs.ts";
+import { closeOnFailure, type Directory, type File, NoSpaceError } from "../vfs/vfs.ts";
 
 /** The files and the state of an opened directory. */
 export interface OpenedDirectory {
@@ -82,14 +82,18 @@ export async function repairLog(
   await resealPrevious(directory, plan.segments);
   const copiedBytesMax = Math.min(COPIED_BYTES_MAX, segmentBytesMax / 8);
   const { active, isSplit } = await rewriteNewest(directory, plan, copiedBytesMax);
-  for (const name of plan.obsolete) await directory.remove(name);
-  await directory.sync();
+  const newest = plan.segments.at(-1)!;
+  await closeOnFailure(active.file, async () => {
+    if (isSplit) await repairSegment(directory, { ...newest, action: "drop_last_batch" });
+    for (const name of plan.obsolete) await directory.remove(name);
+    await directory.sync();
+  });
   const sealed = (isSplit ? plan.segments : older).map(({ name, scan }) => {
     const { sequence, previous } = scan.header;
     return { name, sequence, previous };
   });
   const snapshots = new SnapshotStore(directory, plan.snapshots);
-  const { stateVersion } = plan.segments.at(-1)!.scan.header;
+  const { stateVersion } = newest.scan.header;
   return { sealed, active, stateVersion, ...recoveredStateOf(plan, snapshots), snapshots };
 }
 
@@ -160,23 +164,13 @@ async function rewriteNewest(
 ): Promise<RewrittenTail> {
   const segment = segments.at(-1)!;
   const { name, scan } = segment;
-  const file = await directory.open(name, "write");
   try {
-    // Zeros after the last batch may take the space that is missing.
-    if (await file.sizeBytes() > scan.end.offsetBytes) await file.truncate(scan.end.offsetBytes);
-    const rewritten = await rewriteTail(directory, file, { segment, hardState, copiedBytesMax });
-    file.close();
-    if (rewritten.isSplit) {
-      await repairSegment(directory, { ...segment, action: "drop_last_batch" });
-    }
-    return rewritten;
+    return await rewriteTail(directory, { segment, hardState, copiedBytesMax });
   } catch (error) {
     const isProven = scan.lastBatch === null || scan.lastBatch.isEmpty;
-    if (!(error instanceof NoSpaceError) || !isProven) {
-      file.close();
-      throw error;
-    }
-    await file.syncData();
+    if (!(error instanceof NoSpaceError) || !isProven) throw error;
+    const file = await directory.open(name, "write");
+    await closeOnFailure(file, () => file.syncData());
     const { salt, startBytes, header: { sequence, previous } } = scan;
     // Nothing proves the empty batch itself durable, so the next segment continues before it.
     const end = scan.lastBatch?.begin ?? scan.end;

@@ -24,7 +24,7 @@ import type { PlannedSegment } from "./recovery_plan.ts";
 import { encodeSegmentStart, segmentName } from "../wal/segment.ts";
 import { type ActiveSegment, writeSegment } from "../wal/segment_files.ts";
 import type { LastBatch, SegmentScan } from "../wal/segment_scan.ts";
-import type { Directory, File } from "../vfs/vfs.ts";
+import type { Directory } from "../vfs/vfs.ts";
 
 /** The newest segment after the rewrite. */
 export interface RewrittenTail {
@@ -37,13 +37,11 @@ export interface RewrittenTail {
 /**
  * Copies the newest segment, or only its last batch to a new segment if much precedes it.
  *
- * @param file The segment, open.
  * @param options `hardState`: the last durable one; `copiedBytesMax`: most bytes to copy before the last batch.
  * @throws {NoSpaceError} if the disk is full; the log is unchanged then
  */
 export async function rewriteTail(
   directory: Directory,
-  file: File,
   { segment, hardState, copiedBytesMax }: {
     readonly segment: PlannedSegment;
     readonly hardState: HardState;
@@ -54,22 +52,32 @@ export async function rewriteTail(
   const { lastBatch, startBytes, corruptRanges } = scan;
   const isFarIn = lastBatch !== null && lastBatch.begin.offsetBytes - startBytes > copiedBytesMax;
   // Corrupt entries are identified by the records after them, so these stay together.
-  if (isFarIn && corruptRanges.length === 0) {
-    const active = await moveLastBatch(directory, file, { scan, lastBatch, hardState });
-    return { active, isSplit: true };
+  const isSplit = isFarIn && corruptRanges.length === 0;
+  const fromBytes = isSplit ? lastBatch.begin.offsetBytes : 0;
+  const bytes = new Uint8Array(scan.end.offsetBytes - fromBytes);
+  const file = await directory.open(name, "write");
+  try {
+    // Zeros after the last batch may take the space that is missing.
+    if (await file.sizeBytes() > scan.end.offsetBytes) await file.truncate(scan.end.offsetBytes);
+    await file.readAt(fromBytes, bytes);
+  } finally {
+    // Without POSIX renames, the copy could not replace an open file.
+    file.close();
+  }
+  if (isSplit) {
+    const active = await moveLastBatch(directory, bytes, { scan, lastBatch, hardState });
+    return { active, isSplit };
   }
   const { salt, end, header: { sequence, previous } } = scan;
-  const bytes = new Uint8Array(end.offsetBytes);
-  await file.readAt(0, bytes);
   const copy = await writeSegment(directory, { name, bytes });
   const active = { name, sequence, previous, file: copy, salt, startBytes, end };
-  return { active, isSplit: false };
+  return { active, isSplit };
 }
 
 /** Creates the next segment, which starts with the last batch of this one. */
 async function moveLastBatch(
   directory: Directory,
-  file: File,
+  batch: Uint8Array,
   { scan, lastBatch, hardState }: {
     readonly scan: SegmentScan;
     readonly lastBatch: LastBatch;
@@ -89,8 +97,6 @@ async function moveLastBatch(
   const startBytes = start.bytes.length;
   const frames = new FrameWriter();
   frames.reset(start.link);
-  const batch = new Uint8Array(scan.end.offsetBytes - begin.offsetBytes);
-  await file.readAt(begin.offsetBytes, batch);
   copyRecords(frames, batch, { salt: scan.salt, checksum: begin.checksum });
   addCommit(frames, { durableBytes: startBytes, last: scan.last });
   const bytes = new Uint8Array(startBytes + frames.bytes.length);

@@ -97,14 +97,7 @@ class DenoDirectory implements Directory {
       file.close();
       return null;
     }
-    return {
-      release: () => {
-        // Closing alone keeps the lock while a starting child process shares the descriptor. The
-        // directory could then not be opened again at once.
-        file.unlockSync();
-        file.close();
-      },
-    };
+    return { release: () => unlockAndClose(file) };
   }
 
   async fileId(name: string): Promise<string | null> {
@@ -122,6 +115,18 @@ class DenoDirectory implements Directory {
       withDescriptor(() => Deno.open(join(this.#location, name), options))
     );
   }
+}
+
+/** Releases the lock of a file, and closes the file. */
+export function unlockAndClose(file: Pick<Deno.FsFile, "unlockSync" | "close">): void {
+  try {
+    // Closing alone keeps the lock while a starting child process shares the descriptor. The
+    // directory could then not be opened again at once.
+    file.unlockSync();
+  } catch {
+    // Closing releases the lock too. Wine reports an error for every unlock.
+  }
+  file.close();
 }
 
 /** The file system frees all blocks of a file in one transaction, for which every sync waits. */

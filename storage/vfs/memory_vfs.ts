@@ -37,6 +37,8 @@ export class MemoryVfs implements Vfs {
   capacityBytes: number = Number.POSITIVE_INFINITY;
   /** Whether a full disk also refuses new names and truncations, as a full quota of btrfs does. */
   isQuota = false;
+  /** Whether a rename may replace an open file. Windows refuses that on some file systems. */
+  replacesOpenFiles = true;
   readonly #directories = new Map<string, MemoryDirectory>();
   #machine = new Machine(this);
 
@@ -139,6 +141,7 @@ export class MemoryVfs implements Vfs {
 class Machine {
   isOn = true;
   readonly locks = new Set<string>();
+  readonly #handles = new WeakMap<MemoryInode, Set<File>>();
   readonly #disk: MemoryVfs;
 
   constructor(disk: MemoryVfs) {
@@ -160,6 +163,15 @@ class Machine {
 
   check(): void {
     if (!this.isOn) throw new Error("Cannot reach the disk: The program was ended");
+  }
+
+  handlesOf(inode: MemoryInode): Set<File> {
+    if (!this.#handles.has(inode)) this.#handles.set(inode, new Set());
+    return this.#handles.get(inode)!;
+  }
+
+  mayReplace(inode: MemoryInode | undefined): boolean {
+    return this.#disk.replacesOpenFiles || inode === undefined || this.handlesOf(inode).size === 0;
   }
 
   get freeBytes(): number {
@@ -197,6 +209,9 @@ class DirectoryHandle implements Directory {
 
   async rename(from: string, to: string): Promise<void> {
     this.#machine.runWithSpace("rename", to);
+    if (!this.#machine.mayReplace(this.#directory.names.get(to))) {
+      throw new Error(`Cannot replace "${to}": It is open`);
+    }
     this.#directory.change({ kind: "rename", from, to, inode: inodeOf(this.#directory, from) });
   }
 
@@ -236,6 +251,7 @@ class FileHandle implements File {
     this.#machine = machine;
     this.#inode = inode;
     this.#name = name;
+    machine.handlesOf(inode).add(this);
   }
 
   async sizeBytes(): Promise<number> {
@@ -274,7 +290,9 @@ class FileHandle implements File {
     this.#inode.sync();
   }
 
-  close(): void {}
+  close(): void {
+    this.#machine.handlesOf(this.#inode).delete(this);
+  }
 }
 
 function inodeOf(directory: MemoryDirectory, name: string): MemoryInode {

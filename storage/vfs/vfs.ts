@@ -33,7 +33,7 @@ export interface Directory {
   create(name: string): Promise<File>;
   /** Opens an existing file. */
   open(name: string, mode: "read" | "write"): Promise<File>;
-  /** Renames a file, in place of another of the new name. */
+  /** Renames a file, in place of another of the new name. Windows may refuse if that other is open. */
   rename(from: string, to: string): Promise<void>;
   /**
    * Removes a file.
@@ -96,6 +96,19 @@ export async function readStart(file: File, bytesMax: number): Promise<Uint8Arra
   const bytes = new Uint8Array(Math.min(await file.sizeBytes(), bytesMax));
   const count = await file.readAt(0, bytes);
   return bytes.subarray(0, count);
+}
+
+/** Runs work that hands an open file on, and closes the file if the work fails. */
+export async function closeOnFailure<T>(
+  file: Pick<File, "close">,
+  work: () => Promise<T>,
+): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    file.close();
+    throw error;
+  }
 }
 
 /** Returns the size of a file. */

@@ -129,3 +129,19 @@ Deno.test("a full disk takes what fits", async () => {
   assertThrows(() => file.writeAt(0, bytes("abcdef")), NoSpaceError);
   assertEquals(text(vfs.readFile("d", "f")), "abcd");
 });
+
+Deno.test("without POSIX renames, a file is replaced only after its last handle or its program has gone", async () => {
+  const vfs = new MemoryVfs();
+  vfs.replacesOpenFiles = false;
+  const directory = await vfs.createDirectory("d");
+  await directory.create("source");
+  for (const handle of [await directory.create("f"), await directory.open("f", "read")]) {
+    await assertRejects(() => directory.rename("source", "f"), Error, "It is open");
+    handle.close();
+  }
+  await directory.rename("source", "f");
+  await directory.create("next");
+  await assertRejects(() => directory.rename("next", "f"), Error, "It is open");
+  vfs.kill();
+  await (await vfs.createDirectory("d")).rename("next", "f");
+});

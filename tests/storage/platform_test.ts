@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
-import { checkCanLock, withSharingRetries } from "../../storage/vfs/deno_vfs.ts";
+import { checkCanLock, unlockAndClose, withSharingRetries } from "../../storage/vfs/deno_vfs.ts";
 
 Deno.test("a Deno that cannot lock files is told to upgrade", () => {
   checkCanLock(Deno.FsFile.prototype, Deno.version.deno);
@@ -16,4 +16,16 @@ Deno.test("only Windows retries, and only for a file that another program holds"
   assertEquals(held, []);
   await assertRejects(() => withSharingRetries(failing([2]), "windows"));
   await assertRejects(() => withSharingRetries(failing([5]), "linux"));
+});
+
+Deno.test("a failed unlock closes the file, and throws nothing that could hide another error", () => {
+  const calls: string[] = [];
+  unlockAndClose({
+    unlockSync() {
+      calls.push("unlock");
+      throw new Error("Lock violation. (os error 33)");
+    },
+    close: () => calls.push("close"),
+  });
+  assertEquals(calls, ["unlock", "close"]);
 });

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { type Storage, StorageFullError } from "@raftkv/core";
-import { openStore, StoreFailedError } from "@raftkv/storage";
+import { NoSpaceError, openStore, StoreFailedError } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
 import { batchOf, entriesOf, entryOf, hardStateOf } from "../../storage/testing/fixtures.ts";
 import { append, differenceFrom, EMPTY, IDENTITY, openOn, PATH, type Step } from "./workload.ts";
@@ -186,6 +186,28 @@ Deno.test("no segment rests on an empty batch whose sync failed on a full disk",
         (await open()).recovered.entries.length >= (isAppended ? 4 : 3),
         `${end} at ${operations}`,
       );
+    }
+  }
+});
+
+Deno.test("a start that fails at any step leaves no file open that the next one must replace", async () => {
+  for (const steps of LIVES) {
+    for (const error of [new Error("Input/output error"), new NoSpaceError("No space")]) {
+      for (let failing = 0, isReached = true; isReached; failing++) {
+        const vfs = new MemoryVfs();
+        vfs.replacesOpenFiles = false;
+        const model = await live(await openOn(vfs, SEGMENT_BYTES_MAX), steps);
+        vfs.kill();
+        let count = 0;
+        vfs.beforeOperation = () => {
+          if (count++ === failing) throw error;
+        };
+        const options = { ...IDENTITY, vfs, segmentBytesMax: SEGMENT_BYTES_MAX, reserveBytes: 10 };
+        await openStore(PATH, options).then((store) => store.close(), () => {});
+        isReached = count > failing;
+        vfs.beforeOperation = () => {};
+        assertEquals(differenceFrom(model, (await openStore(PATH, options)).recovered), null);
+      }
     }
   }
 });

@@ -26,6 +26,7 @@ const inMemory: StoreSubject = {
   name: "files in memory",
   prepare() {
     const vfs = new MemoryVfs();
+    vfs.replacesOpenFiles = false;
     return Promise.resolve({
       open: () => openStore("data", { ...OPTIONS, vfs }),
       crash: () => Promise.resolve(vfs.crash()),

@@ -10,6 +10,7 @@ import {
   type StoredEntry,
 } from "@raftkv/core/raft";
 import { openStore, type Vfs } from "@raftkv/storage";
+import { MemoryVfs } from "@raftkv/storage/memory";
 import { MemoryStore } from "@raftkv/storage/memory";
 import {
   batchOf,
@@ -28,6 +29,7 @@ export const IDENTITY = { clusterId: "cluster-1", nodeId: "n1" as NodeId };
 
 /** Opens the store with segments small enough for a short workload to need many. */
 export function openOn(vfs: Vfs, segmentBytesMax = 900): Promise<Storage> {
+  if (vfs instanceof MemoryVfs) vfs.replacesOpenFiles = false;
   const pause = () => Promise.resolve();
   return openStore(PATH, { ...IDENTITY, vfs, segmentBytesMax, pause });
 }

@@ -22,24 +22,26 @@ export const FAILING_DISKS: readonly Mutant[] = [
     row: "own 2",
     bug: "batches found after kill -9 are promised although they were never synced",
     file: "storage/recovery/repair.ts",
-    anchor: "    // Zeros after the last batch may take",
-    replacement: `    const { salt: x, startBytes: y, end: z, header: h } = scan;
+    anchor: "    return await rewriteTail(",
+    replacement: `    const file = await directory.open(name, "write");
+    const { salt: x, startBytes: y, end: z, header: h } = scan;
     const old = { ...h, name, file, salt: x, startBytes: y, end: z };
     if (name !== "") return { active: old, isSplit: false };
-    // Zeros after the last batch may take`,
+    return await rewriteTail(`,
     killer: CRASHES,
   },
   {
     row: "own 3",
     bug: "what can be read after a failed sync is synced again, in place, and relied on",
     file: "storage/recovery/repair.ts",
-    anchor: "    // Zeros after the last batch may take",
-    replacement: `    await file.truncate(scan.end.offsetBytes);
+    anchor: "    return await rewriteTail(",
+    replacement: `    const file = await directory.open(name, "write");
+    await file.truncate(scan.end.offsetBytes);
     await file.syncData();
     const { salt: x, startBytes: y, end: z, header: h } = scan;
     const old = { ...h, name, file, salt: x, startBytes: y, end: z };
     if (name !== "") return { active: old, isSplit: false };
-    // Zeros after the last batch may take`,
+    return await rewriteTail(`,
     killer: {
       harness: "test",
       file: "storage/rewrite_tail_test.ts",

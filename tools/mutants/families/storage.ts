@@ -22,7 +22,7 @@ export const STORAGE: readonly Mutant[] = [
     row: "S1",
     bug: "a new segment's name is not synced",
     file: "storage/wal/segment_files.ts",
-    anchor: "  await directory.sync();\n  return file;",
+    anchor: "  await closeOnFailure(file, () => directory.sync());\n  return file;",
     replacement: "  return file;",
     killer: CRASHES,
   },
