@@ -42,6 +42,7 @@ export class AuditLog {
   #writing: Promise<void> = Promise.resolve();
   #unsyncedBytes = 0;
   /** Whether the file may end within a line. */
+  #readers = 0;
   #isTorn = false;
   #hasFailed = false;
 
@@ -104,6 +105,8 @@ export class AuditLog {
   async *read(): AsyncGenerator<Uint8Array> {
     const { disk } = this.#options.host;
     using files = new DisposableStack();
+    this.#readers++;
+    files.defer(() => this.#readers--);
     // Between two writes, so that no file is renamed meanwhile and each ends with a line.
     const opened = this.#writing.then(async () => {
       const found: { readonly file: FileReader; readonly sizeBytes: number }[] = [];
@@ -153,11 +156,19 @@ export class AuditLog {
     try {
       await this.#append(await this.#takePending());
       const sizeBytes = (await disk.stat(this.#path))?.sizeBytes ?? 0;
-      if (sizeBytes >= fileBytesMax) await disk.rename(this.#path, this.#olderPath);
+      if (sizeBytes >= fileBytesMax) await this.#rotate();
     } catch (error) {
       this.#isTorn = true;
       this.#fail(error);
     }
+  }
+
+  async #rotate(): Promise<void> {
+    const isRead = this.#readers > 0;
+    await this.#options.host.disk.rename(this.#path, this.#olderPath).catch((error) => {
+      // Windows may refuse to replace a file under its reader. The next write tries again.
+      if (!isRead) throw error;
+    });
   }
 
   async #append(lines: Uint8Array): Promise<void> {

@@ -140,6 +140,36 @@ Deno.test("the audit log keeps two files, begins a line after a torn one, and re
   assertEquals([await written(`${files.path}/none`, "ab"), errors.length], ["", 1]);
 });
 
+Deno.test("an audit log that cannot be replaced under its reader stays whole, and rotates later", async () => {
+  using files = new TemporaryDirectory();
+  const errors: unknown[] = [];
+  const disk = { ...systemHost.disk };
+  const log = new AuditLog({
+    host: { ...systemHost, disk },
+    directory: files.path,
+    onError: (error) => errors.push(error),
+    fileBytesMax: 1,
+  });
+  const write = (action: string) => {
+    log.add({ timeMs: 0, token: "", address: "", requestId: "" }, { action });
+    return log.flush();
+  };
+  const refuse = () => Promise.reject(new Error("Access denied"));
+  await write("a");
+  const reader = log.read();
+  await reader.next();
+  disk.rename = refuse;
+  await write("b");
+  await reader.return(null);
+  disk.rename = systemHost.disk.rename;
+  await write("c");
+  const lines = Deno.readTextFileSync(`${files.path}/audit.log.1`).trimEnd().split("\n");
+  assertEquals([lines.map((line) => JSON.parse(line).action), errors], [["b", "c"], []]);
+  disk.rename = refuse;
+  await write("d");
+  assertEquals(errors.length, 1);
+});
+
 Deno.test("the audit log writes the lines of a large command in slices, and in their order", async () => {
   using files = new TemporaryDirectory();
   const log = new AuditLog({
