@@ -4,6 +4,7 @@ import { type Claim, ClaimLostError, type ClaimOptions, type Kv, KvError } from 
 import type { Invocation } from "./command.ts";
 import type { Flag } from "./flag.ts";
 import { connectFor, outageNotes } from "./connect/connection.ts";
+import { lostDashesHint } from "./parse/dashes.ts";
 import { durationMsIn, secondsIn } from "./parse/units.ts";
 import { EXIT } from "./exit_code.ts";
 import { CommandFailure } from "./failures.ts";
@@ -49,7 +50,8 @@ export async function runWhileHolding(
 ): Promise<number> {
   const { output, context } = invocation;
   if (hasFlagsAfter(holding.program, context.args)) {
-    await output.note("flags after PROGRAM go to raftkv; to pass them on, put -- before PROGRAM");
+    const note = "flags after PROGRAM go to raftkv; to pass them on, put -- before PROGRAM";
+    await output.note(note + lostDashesHint(context.args));
   }
   using stop = stopSignal(context, { holdsKey: true });
   const notes = outageNotes(invocation);

@@ -16,7 +16,7 @@ import { closestString } from "@raftkv/core/closest-string/internal";
 import { parseDuration } from "@raftkv/core/duration/internal";
 import { closestCommand } from "./closest_command.ts";
 import { COMMON_FLAGS } from "./common_flags.ts";
-import { splitAtDashes } from "./dashes.ts";
+import { lostDashesHint, splitAtDashes } from "./dashes.ts";
 import { adviceOnCommand, adviceOnOption } from "./foreign_habits.ts";
 
 /** A command line, split into the name of the command and the rest. */
@@ -108,9 +108,10 @@ export async function parseLine(
     const advice = mistakes?.[flag!] ?? adviceOnOption(path, flag!);
     if (advice !== undefined) throw new UsageError(`Unknown flag "${flag}"; ${advice}`);
     const isOfSibling = parent && (await flagsOf(parent)).some(({ name }) => flag === `--${name}`);
-    throw isOfSibling
-      ? new UsageError(`Flag ${flag} does not apply to ${path}`)
-      : unknownFlag(unknown, known);
+    if (isOfSibling) throw new UsageError(`Flag ${flag} does not apply to ${path}`);
+    if (!namesProgram(command, words)) throw unknownFlag(unknown, known);
+    const { message } = unknownFlag(unknown, known, { advice: "put -- before a program" });
+    throw new UsageError(message + lostDashesHint(args));
   }
   for (const { name, value } of known) {
     if (value !== undefined && values.all(name).includes("")) {
@@ -118,6 +119,12 @@ export async function parseLine(
     }
   }
   return { positionals: parent === undefined ? words : words.slice(1), flags: values };
+}
+
+/** Whether the arguments go beyond the `--` in the usage of a command. */
+function namesProgram(command: Command, words: readonly string[]): boolean {
+  const usage = command.subcommands === undefined ? command.usage ?? "" : "";
+  return usage.split(" ", words.length).some((word) => word.endsWith("--"));
 }
 
 /**

@@ -7,3 +7,8 @@ export function splitAtDashes(
   const end = args.includes("--") ? args.indexOf("--") : args.length;
   return { before: args.slice(0, end), after: args.slice(end + 1) };
 }
+
+/** Returns the end of a message that asks for `--`; empty if the line has it. */
+export function lostDashesHint(args: readonly string[]): string {
+  return args.includes("--") ? "" : "; in PowerShell write '--', since npm's shim drops a bare --";
+}

@@ -12,7 +12,8 @@ export function parseJsonValue(text: string): RawValue {
   try {
     return rawJson(text);
   } catch {
-    throw new UsageError("Cannot read VALUE: It is not JSON, which --value-json requires");
+    const hint = text.includes('"') ? "" : "; a shell may have removed its double quotes";
+    throw new UsageError(`Cannot read VALUE: It is not JSON, which --value-json requires${hint}`);
   }
 }
 

@@ -2,7 +2,7 @@
 
 import type { Invocation } from "../command.ts";
 import { UsageError } from "../failures.ts";
-import { splitAtDashes } from "./dashes.ts";
+import { lostDashesHint, splitAtDashes } from "./dashes.ts";
 
 /**
  * Returns the words after `--`; none if there is no program.
@@ -22,6 +22,6 @@ export function programIn(
     count < own.length
       ? `Too few arguments before --: Expected ${own.join(" and ")}`
       : `Unexpected argument "${positionals[own.length]}"; put -- before a program, and ` +
-        "arguments with spaces in quotes",
+        `arguments with spaces in quotes${lostDashesHint(context.args)}`,
   );
 }

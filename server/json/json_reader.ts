@@ -216,9 +216,13 @@ export class JsonReader {
 
   #fail(): never {
     const place = this.#at < this.#text.length ? `at character ${this.#at + 1}` : "at its end";
-    throw new ApiError("invalid_json", `The body is not valid JSON ${place}.`);
+    const hint = UNQUOTED.test(this.#text) ? " A shell may have removed its double quotes." : "";
+    throw new ApiError("invalid_json", `The body is not valid JSON ${place}.${hint}`);
   }
 }
+
+/** The start of `'{"name": 1}'` after cmd or PowerShell 5 has passed it on. */
+const UNQUOTED = /^'?\{ ?\w{1,64}:/;
 
 function tooDeep(): ApiError {
   return new ApiError("invalid_body", `The body nests deeper than ${BODY_DEPTH_MAX} levels.`);

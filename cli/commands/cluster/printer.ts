@@ -7,7 +7,10 @@ import type { Style } from "../../terminal/style.ts";
 import type { Readiness } from "./first_leader.ts";
 import { describeReport, type NodeReport } from "./node_report.ts";
 import { type ClusterPlan, hasDefaultUrls, type PlannedNode } from "./plan.ts";
+import { shellsOf } from "./shells.ts";
 import type { ClusterEvent } from "./supervisor.ts";
+
+const SHELLS = shellsOf(Deno.build.os);
 
 /** Prints events in their order. */
 export class ClusterPrinter {
@@ -91,6 +94,7 @@ export function describeCluster(
   { leader, needsToken, style }: Readiness & { readonly style: Style },
 ): string {
   const { nodes, dataDir } = plan;
+  const endpoints = nodes.map(({ url }) => url.replace("http://", "")).join(",");
   return [
     "",
     style.bold(`The cluster is up: ${leader.id} leads in term ${leader.term}`),
@@ -99,11 +103,11 @@ export function describeCluster(
     "",
     ...describeAccess(nodes, { needsToken }),
     "",
-    ...hasDefaultUrls(plan) ? [] : [
-      "For raftkv in another terminal:",
-      `  export RAFTKV_ENDPOINTS=${nodes.map(({ url }) => url.replace("http://", "")).join(",")}`,
+    ...hasDefaultUrls(plan) ? [] : SHELLS.flatMap(({ label, assign }) => [
+      `For raftkv in another terminal${label}:`,
+      `  ${assign("RAFTKV_ENDPOINTS", endpoints)}`,
       "",
-    ],
+    ]),
     `The data is in ${dataDir}.`,
     "Ctrl-C stops the cluster; the same command starts it again.",
     "",
@@ -129,13 +133,13 @@ function describeAccess(
       browser,
     ];
   }
-  return [
-    "Try, against any node:",
-    `  curl -X PUT ${urlAt(0)}/kv/name -d '{"value": "RaftKV"}'`,
-    `  curl ${urlAt(1)}/kv/name`,
-    `  curl ${urlAt(2)}/cluster/status`,
-    browser,
-  ];
+  const requests = SHELLS.flatMap(({ label, curl, quote }) => [
+    `Try, against any node${label}:`,
+    `  ${curl} -X PUT ${urlAt(0)}/kv/name -d ${quote('{"value": "RaftKV"}')}`,
+    `  ${curl} ${urlAt(1)}/kv/name`,
+    `  ${curl} ${urlAt(2)}/cluster/status`,
+  ]);
+  return [...requests, browser];
 }
 
 function jsonOf(event: ClusterEvent): unknown {

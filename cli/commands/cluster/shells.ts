@@ -1,0 +1,37 @@
+// The spelling of the lines that `raftkv cluster` prints for pasting.
+
+/** The parts of those lines that differ between shells. */
+export interface Shell {
+  /** The end of a heading, which names the shell if its system has several. */
+  readonly label: string;
+  readonly curl: string;
+  readonly quote: (json: string) => string;
+  readonly assign: (name: string, value: string) => string;
+}
+
+/** Returns the usual shells of a system. */
+export function shellsOf(os: typeof Deno.build.os): readonly Shell[] {
+  return os === "windows" ? [CMD, POWERSHELL] : [POSIX];
+}
+
+const POSIX: Shell = {
+  label: "",
+  curl: "curl",
+  quote: (json) => `'${json}'`,
+  assign: (name, value) => `export ${name}=${value}`,
+};
+
+const CMD: Shell = {
+  label: " (cmd)",
+  curl: "curl",
+  quote: JSON.stringify,
+  assign: (name, value) => `set ${name}=${value}`,
+};
+
+const POWERSHELL: Shell = {
+  label: " (PowerShell)",
+  // In version 5, `curl` is another command. After `--%`, every version leaves the quotes alone.
+  curl: "curl.exe --%",
+  quote: JSON.stringify,
+  assign: (name, value) => `$env:${name}="${value}"`,
+};
