@@ -209,7 +209,8 @@ export class TlsStream implements ByteStream {
       this.close();
     };
     wire.on("error", onBroken).on("close", onBroken);
-    const socket = this.#socket = new TLSSocket(wire, { ...options, isServer: true });
+    const settings = { ...options, isServer: true, highWaterMark: BUFFER_BYTES };
+    const socket = this.#socket = new TLSSocket(wire, settings);
     socket.on("secure", () => {
       this.#isSecure = true;
       this.#wakeUp();
@@ -309,6 +310,12 @@ function freeChunk(chunk: Uint8Array): void {
 }
 
 const FREED_BYTES_MIN = 8_192;
+
+/**
+ * More than a socket ever holds, since it gets a read only when it is empty. The runtime loses an end
+ * that arrives during a pause, after bytes that fill its buffer.
+ */
+const BUFFER_BYTES = 262_144;
 
 /** The first byte of TLS (RFC 8446, section 5.1). No method of HTTP begins with it. */
 export const HANDSHAKE_RECORD = 22;

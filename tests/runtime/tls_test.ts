@@ -325,3 +325,27 @@ Deno.test("node:crypto cannot read an RSA key of more than 4,096 bits", () => {
     "transport/tls/rare_signatures.ts": "verifyRsa and the package micro-rsa-dsa-dh can go",
   });
 });
+
+Deno.test("node:tls loses an end that arrives during a pause, after bytes that fill its buffer", async () => {
+  const settle = async () => {
+    for (let round = 0; round < 100; round++) await setImmediate();
+  };
+  const endsWith = async (highWaterMark: number) => {
+    const [clientWire, serverWire] = duplexPair();
+    const options = { isServer: true, secureContext: createSecureContext(SERVER), highWaterMark };
+    const accepted = new TLSSocket(serverWire, options).resume();
+    const client = connect({ socket: clientWire, host: "127.0.0.1", ca: AUTHORITY.cert });
+    using sockets = new DisposableStack();
+    for (const socket of [client, accepted]) sockets.defer(() => void socket.destroy());
+    await once(accepted, "secure");
+    await settle();
+    accepted.pause();
+    client.end(new Uint8Array(1_000));
+    await settle();
+    accepted.resume();
+    await settle();
+    return accepted.readableEnded;
+  };
+  assert(await endsWith(2_000));
+  assertFault(!await endsWith(500), { "server/listener/tls_stream.ts": "BUFFER_BYTES" });
+});

@@ -1,6 +1,7 @@
 import { assertEquals, assertLess, assertRejects, assertThrows } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { once } from "node:events";
+import { getDefaultHighWaterMark, setDefaultHighWaterMark } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { createSecureContext } from "node:tls";
 import { writeAll } from "../../../server/listener/connection.ts";
@@ -144,6 +145,24 @@ Deno.test("a socket that is handed over gives each byte once and in order, with 
     stream.close();
     assertEquals(Buffer.concat(received).toHex(), sent.toHex());
   }
+});
+
+Deno.test("a socket that is handed over ends, although it pauses at the last of many bytes", async () => {
+  await using site = new InProcessCluster();
+  const defaultBytes = getDefaultHighWaterMark(false);
+  // The default of Windows, which the last read exceeds.
+  setDefaultHighWaterMark(false, 16_384);
+  const { client, stream } = await connected(site, Infinity)
+    .finally(() => setDefaultHighWaterMark(false, defaultBytes));
+  using _ = client;
+  await writeAll(client, new Uint8Array(60_000));
+  await client.closeWrite();
+  const first = new Uint8Array(100);
+  await stream.read(first);
+  const socket = stream.handOver(first);
+  socket.on("data", () => socket.pause().write(Uint8Array.of(1), () => socket.resume()));
+  await until("the end", () => socket.readableEnded);
+  stream.close();
 });
 
 Deno.test("a socket that is handed over takes nothing from its client while it is paused", async () => {
