@@ -2,7 +2,7 @@
 // that it does not trust.
 
 import { existsSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { dirname, relative, resolve, sep } from "node:path";
 import type { Client, MirrorState } from "@raftkv/client";
 import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity/internal";
 import type { Invocation } from "../../command.ts";
@@ -24,7 +24,11 @@ export function sparedBy(
   folder: string,
 ): Target["isSpared"] {
   const root = resolve(folder);
-  const patterns = invocation.flags.all("exclude").filter((each) => each.startsWith(`${root}/`));
+  // On Windows a path may have either slash, and any case.
+  const patterns = invocation.flags.all("exclude").map((each) => each.replaceAll(sep, "/"))
+    .filter((each) =>
+      each[root.length] === "/" && relative(root, each.slice(0, root.length)) === ""
+    );
   const isNamed = matcherOf(patterns.map((each) => each.slice(root.length)));
   const paths = credentialPathsOf(invocation).concat(invocation.context.env("DENO_CERT") ?? []);
   return (name, found) => isNamed(name) || paths.some((path) => leadsTo(path, found));
