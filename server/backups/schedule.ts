@@ -279,7 +279,8 @@ export class ScheduledBackups {
 
 function causeOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  if ("code" in error && error.code === "ENOTDIR") {
+  // On Windows, only the name tells.
+  if (error.name === "NotADirectory" || "code" in error && error.code === "ENOTDIR") {
     return "Not a directory: --backup-dir names a file, or a path below one";
   }
   // Deno appends the call and its path, which differs for each draft.
