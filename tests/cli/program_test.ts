@@ -1,5 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
+import { join } from "node:path";
 import { nodePermissions } from "../../cli/program.ts";
+import { IS_WINDOWS } from "../support/windows.ts";
 
 const grantsFor = (dataDir: string) =>
   nodePermissions(dataDir).filter((flag) => /^--allow-(?:read|write)=/.test(flag));
@@ -10,7 +12,7 @@ Deno.test("a node may touch its data directory, and what it takes to make it", a
     assertEquals(grantsFor(directory), [`--allow-read=${directory}`, `--allow-write=${directory}`]);
     assertEquals(grantsFor(`${directory}/a/b`), [
       `--allow-read=${directory}`,
-      `--allow-write=${directory}/a`,
+      `--allow-write=${join(directory, "a")}`,
     ]);
   } finally {
     await Deno.remove(directory, { recursive: true });
@@ -20,8 +22,10 @@ Deno.test("a node may touch its data directory, and what it takes to make it", a
 Deno.test("a data directory that nobody can look at is left to the node to report", async () => {
   const file = await Deno.realPath(await Deno.makeTempFile());
   try {
-    const dataDir = `${file}/data`;
-    assertEquals(grantsFor(dataDir), [`--allow-read=${dataDir}`, `--allow-write=${dataDir}`]);
+    const dataDir = join(file, "data");
+    // Windows reports such a path as missing.
+    const read = IS_WINDOWS ? file : dataDir;
+    assertEquals(grantsFor(dataDir), [`--allow-read=${read}`, `--allow-write=${dataDir}`]);
   } finally {
     await Deno.remove(file);
   }

@@ -8,6 +8,7 @@ import type { Directory } from "../../storage/vfs/vfs.ts";
 import { snapshotName } from "../../storage/snapshot/snapshot_header.ts";
 import { snapshot } from "../support/harness/raft_messages.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
+import { IS_WINDOWS, unlessWindows } from "../support/windows.ts";
 
 const SIZE_BYTES = 9 * 2 ** 20;
 
@@ -16,14 +17,17 @@ async function withFile({ path }: TemporaryDirectory, name: string): Promise<Dir
   return (await denoVfs.openDirectory(path))!;
 }
 
-Deno.test("a file that is removed gradually shrinks after it has lost its name", async () => {
-  using files = new TemporaryDirectory();
-  const directory = await withFile(files, "large");
-  using reader = await Deno.open(`${files.path}/large`);
-  await directory.remove("large", { isGradual: true });
-  assertEquals(await directory.list(), []);
-  assertLess((await reader.stat()).size, SIZE_BYTES / 2);
-});
+unlessWindows("unlink").test(
+  "a file that is removed gradually shrinks after it has lost its name",
+  async () => {
+    using files = new TemporaryDirectory();
+    const directory = await withFile(files, "large");
+    using reader = await Deno.open(`${files.path}/large`);
+    await directory.remove("large", { isGradual: true });
+    assertEquals(await directory.list(), []);
+    assertLess((await reader.stat()).size, SIZE_BYTES / 2);
+  },
+);
 
 Deno.test("a hard link to such a file stays whole", async () => {
   using files = new TemporaryDirectory();
@@ -49,31 +53,35 @@ Deno.test("a snapshot that is removed while a chunk of it is read is gone, not c
     return file;
   };
   const chunk = await store.read(older.last.index, { offsetBytes: SIZE_BYTES - 9, bytesMax: 9 });
-  assert(chunk === null);
+  // On Windows the file does not shrink, so the reader gets its chunk.
+  assertEquals(chunk, IS_WINDOWS ? new Uint8Array(9) : null);
 });
 
-Deno.test("a saved snapshot frees the oldest one gradually, and an installed one at once", async () => {
-  using files = new TemporaryDirectory();
-  const open = (name: string) =>
-    openStore(`${files.path}/${name}`, { clusterId: "c", nodeId: name as NodeId });
-  const [store, sender] = [await open("n1"), await open("n2")];
-  const openSnapshot = (index: number) =>
-    Deno.open(`${files.path}/n1/${snapshotName(pointOf(index, 1).last.index)}`);
-  try {
-    for (const index of [1, 2]) {
-      await store.saveSnapshot(pointOf(index, 1), [new Uint8Array(SIZE_BYTES)]);
+unlessWindows("unlink").test(
+  "a saved snapshot frees the oldest one gradually, and an installed one at once",
+  async () => {
+    using files = new TemporaryDirectory();
+    const open = (name: string) =>
+      openStore(`${files.path}/${name}`, { clusterId: "c", nodeId: name as NodeId });
+    const [store, sender] = [await open("n1"), await open("n2")];
+    const openSnapshot = (index: number) =>
+      Deno.open(`${files.path}/n1/${snapshotName(pointOf(index, 1).last.index)}`);
+    try {
+      for (const index of [1, 2]) {
+        await store.saveSnapshot(pointOf(index, 1), [new Uint8Array(SIZE_BYTES)]);
+      }
+      using first = await openSnapshot(1);
+      using second = await openSnapshot(2);
+      await store.saveSnapshot(pointOf(3, 1), [stateOf(3)]);
+      const meta = await sender.saveSnapshot(pointOf(4, 1), [stateOf(4)]);
+      await stageAll(store, { meta, state: stateOf(4) });
+      assert(await store.installSnapshot(meta));
+      const ends = [await first.stat(), await second.stat()].map((
+        { nlink, size },
+      ) => [nlink, size > SIZE_BYTES]);
+      assertEquals(ends, [[0, false], [0, true]]);
+    } finally {
+      await Promise.all([store.close(), sender.close()]);
     }
-    using first = await openSnapshot(1);
-    using second = await openSnapshot(2);
-    await store.saveSnapshot(pointOf(3, 1), [stateOf(3)]);
-    const meta = await sender.saveSnapshot(pointOf(4, 1), [stateOf(4)]);
-    await stageAll(store, { meta, state: stateOf(4) });
-    assert(await store.installSnapshot(meta));
-    const ends = [await first.stat(), await second.stat()].map((
-      { nlink, size },
-    ) => [nlink, size > SIZE_BYTES]);
-    assertEquals(ends, [[0, false], [0, true]]);
-  } finally {
-    await Promise.all([store.close(), sender.close()]);
-  }
-});
+  },
+);

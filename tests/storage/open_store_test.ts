@@ -28,6 +28,7 @@ import {
 import { run } from "../../tools/run.ts";
 import { openOn, PATH } from "./workload.ts";
 import { LINUX, needs } from "../support/needs.ts";
+import { unlessWindows } from "../support/windows.ts";
 
 const IDENTITY = { clusterId: "cluster-1", nodeId: "n1" as NodeId };
 
@@ -40,7 +41,7 @@ Deno.test("a second opener of a directory is told that it is in use", async () =
   });
 });
 
-Deno.test("files and directories are for their owner alone", async () => {
+unlessWindows("modes").test("files and directories are for their owner alone", async () => {
   await withDirectory(async (parent) => {
     const path = `${parent}/a/b`;
     const store = await openStore(path, IDENTITY);

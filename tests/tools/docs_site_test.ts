@@ -1,4 +1,5 @@
 import { readdirSync } from "node:fs";
+import { sep } from "node:path";
 import { dirname, join } from "node:path/posix";
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { walk } from "../../cli/command.ts";
@@ -21,7 +22,9 @@ Deno.test("every page of the site is a document with a heading", () => {
 
 Deno.test("every document of the manual is a page of the site", () => {
   const names = readdirSync(new URL("docs/", ROOT), { recursive: true, encoding: "utf8" });
-  const documents = names.filter((name) => name.endsWith(".md")).map((name) => `docs/${name}`);
+  const documents = names.filter((name) => name.endsWith(".md")).map((name) =>
+    `docs/${name.replaceAll(sep, "/")}`
+  );
   assertEquals(documents.sort(), PAGES.filter((path) => path.startsWith("docs/")).sort());
 });
 

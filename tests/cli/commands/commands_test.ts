@@ -7,6 +7,7 @@ import { run as runProgram } from "@raftkv/cli";
 import { until } from "../../support/harness/until.ts";
 import { FakeSurroundings, type Given, raftkv, type Ran } from "../fake_surroundings.ts";
 import { withNode } from "../in_process_node.ts";
+import { IS_WINDOWS } from "../../support/windows.ts";
 
 type Run = (args: readonly string[], given?: Given) => Promise<Ran>;
 
@@ -287,8 +288,10 @@ Deno.test("health advises to start a cluster only if none of its nodes runs", ()
   withNode(async ({ env }) => {
     using ports = new Ports();
     const [dead, other] = ports.numbers.map((port) => `http://127.0.0.1:${port}`);
+    // Windows repeats a refused attempt to connect for two seconds.
+    const timeout = IS_WINDOWS ? "--timeout=5s" : "--timeout=200ms";
     const notesWith = async (endpoint: string) => {
-      const ran = await raftkv(["health", "--timeout=200ms", `--endpoints=${dead},${endpoint}`]);
+      const ran = await raftkv(["health", timeout, `--endpoints=${dead},${endpoint}`]);
       return ran.stderr.match(/no node is running at/g)?.length ?? 0;
     };
     assertEquals([await notesWith(env.RAFTKV_ENDPOINTS!), await notesWith(other!)], [0, 1]);

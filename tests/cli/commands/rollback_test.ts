@@ -1,6 +1,7 @@
 // Going back in time on the command line: times, history, rollback, and the deletion of large prefixes.
 
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { join } from "node:path";
 import { type Kv, put, rawJson } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
@@ -140,7 +141,7 @@ Deno.test("beyond the history, a rollback finds its moment in a directory of bac
   withNode(async ({ kv, command }) => {
     using folder = new TemporaryDirectory();
     const save = async (hour: number, revision: number) => {
-      const file = `${folder.path}/raftkv-20000101T0${hour}0000Z-${revision}-ab.backup`;
+      const file = join(folder.path, `raftkv-20000101T0${hour}0000Z-${revision}-ab.backup`);
       assertEquals((await command(`snapshot save ${file}`)).code, 0);
       await kv.compact(revision);
       return file;

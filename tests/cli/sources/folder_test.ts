@@ -3,6 +3,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { type Folder, readFolder } from "../../../cli/sources/folder.ts";
 import { folderOf } from "../commands/sync/sources.ts";
+import { unlessWindows } from "../../support/windows.ts";
 
 function textsOf({ values }: Folder): Record<string, string> {
   return Object.fromEntries(Array.from(values, ([name, { json }]) => [name, JSON.parse(json)]));
@@ -36,18 +37,21 @@ function volume() {
 }
 
 for (const deletesOld of [false, true]) {
-  Deno.test(`a volume is read in one version, if the old one is ${deletesOld ? "gone" : "left"}`, () => {
-    using folder = volume();
-    const update = () => {
-      switchLink(`${folder.path}/..data`, "..2");
-      if (deletesOld) Deno.removeSync(`${folder.path}/..1`, { recursive: true });
-    };
-    const read = readFolder(folder.path, onceAt("b/c", update));
-    assertEquals([textsOf(read), read.leftOut], [{ "a": "2", "b/c": "2", "new": "2" }, [".env"]]);
-  });
+  unlessWindows("links").test(
+    `a volume is read in one version, if the old one is ${deletesOld ? "gone" : "left"}`,
+    () => {
+      using folder = volume();
+      const update = () => {
+        switchLink(`${folder.path}/..data`, "..2");
+        if (deletesOld) Deno.removeSync(`${folder.path}/..1`, { recursive: true });
+      };
+      const read = readFolder(folder.path, onceAt("b/c", update));
+      assertEquals([textsOf(read), read.leftOut], [{ "a": "2", "b/c": "2", "new": "2" }, [".env"]]);
+    },
+  );
 }
 
-Deno.test("a folder behind a link is read in one version", () => {
+unlessWindows("links").test("a folder behind a link is read in one version", () => {
   using folder = folderOf({ ...OLD, ...NEW });
   const link = `${folder.path}/current`;
   Deno.symlinkSync("..1", link);
@@ -55,7 +59,7 @@ Deno.test("a folder behind a link is read in one version", () => {
   assertEquals(textsOf(read), { "a": "2", "b/c": "2", "new": "2" });
 });
 
-Deno.test("a volume that never rests is refused", () => {
+unlessWindows("links").test("a volume that never rests is refused", () => {
   using folder = volume();
   let version = 1;
   const update = (name: string) => {

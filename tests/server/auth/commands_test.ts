@@ -9,6 +9,7 @@ import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts
 import { InProcessCluster } from "../../support/harness/in_process_cluster.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { heavy } from "../../support/heavy.ts";
+import { unlessWindows } from "../../support/windows.ts";
 
 /** A prompt with variables. */
 class Shell {
@@ -194,7 +195,7 @@ Deno.test("the audit log writes the lines of a large command in slices, and in t
   assert(spent.questions >= 16);
 });
 
-Deno.test("certs keeps what exists, renews on request, and writes nothing for a wrong line", async () => {
+Deno.test("certs keeps what exists, renews on request, and writes nothing for a wrong line", async (t) => {
   using files = new TemporaryDirectory();
   const shell = new Shell();
   const certs = `certs ${files.path}`;
@@ -224,7 +225,9 @@ Deno.test("certs keeps what exists, renews on request, and writes nothing for a 
   assertMatch(await shell.ok(`${certs} n1=fd00::1%eth0`), /^kept/);
   assertEquals(read("ca.key", "secret", "root.token"), lasting);
   assertNotEquals(read("n1.key"), own);
-  assertEquals(Deno.statSync(`${files.path}/n1.key`).mode! & 0o077, 0);
+  await unlessWindows("modes").step(t, "only the owner reads a key", () => {
+    assertEquals(Deno.statSync(`${files.path}/n1.key`).mode! & 0o077, 0);
+  });
 });
 
 Deno.test("the command line takes an authority and a client certificate, and says which it lacks", async () => {

@@ -7,6 +7,7 @@ import { LostLogError } from "@raftkv/server";
 import { APPLIED_RECORD_NAME } from "../../../storage/directory/applied_record.ts";
 import { InProcessCluster, outcomeOf } from "../../support/harness/in_process_cluster.ts";
 import { until } from "../../support/harness/until.ts";
+import { unlessWindows } from "../../support/windows.ts";
 
 function namesIn(directory: string): string[] {
   return [...Deno.readDirSync(directory)].map(({ name }) => name);
@@ -37,28 +38,31 @@ const MISHAPS: Readonly<Record<string, (directory: string) => void>> = {
   },
 };
 
-Deno.test("a node ends, and takes no more writes, if its data directory is taken away", async () => {
-  await Promise.all(
-    Object.entries(MISHAPS).map(async ([what, happen]) => {
-      await using site = new InProcessCluster();
-      const node = await site.start();
-      const kv = site.connect(node);
-      await kv.put("before", 1);
-      await untilComplete(site.path("n1"));
-      happen(site.path("n1"));
-      await until(
-        `the end of a node whose directory ${what}`,
-        () => site.events.some(({ kind }) => kind === "failed"),
-      );
-      await assertRejects(
-        () => node.finished,
-        LostLogError,
-        "deleted or replaced while the node ran",
-      );
-      assertNotEquals(await outcomeOf(kv.put("after", 1, { timeoutMs: 100 })), "ok");
-    }),
-  );
-});
+unlessWindows("unlink").test(
+  "a node ends, and takes no more writes, if its data directory is taken away",
+  async () => {
+    await Promise.all(
+      Object.entries(MISHAPS).map(async ([what, happen]) => {
+        await using site = new InProcessCluster();
+        const node = await site.start();
+        const kv = site.connect(node);
+        await kv.put("before", 1);
+        await untilComplete(site.path("n1"));
+        happen(site.path("n1"));
+        await until(
+          `the end of a node whose directory ${what}`,
+          () => site.events.some(({ kind }) => kind === "failed"),
+        );
+        await assertRejects(
+          () => node.finished,
+          LostLogError,
+          "deleted or replaced while the node ran",
+        );
+        assertNotEquals(await outcomeOf(kv.put("after", 1, { timeoutMs: 100 })), "ok");
+      }),
+    );
+  },
+);
 
 Deno.test("a node ends if an older copy is written over its log", async () => {
   await using site = new InProcessCluster();
@@ -75,17 +79,20 @@ Deno.test("a node ends if an older copy is written over its log", async () => {
   await assertRejects(() => node.finished, LostLogError);
 });
 
-Deno.test("a snapshot that fails for the missing directory ends the node for that cause", async () => {
-  await using site = new InProcessCluster();
-  const node = await site.start();
-  await using kv = connect({ endpoints: [node.url], discover: false });
-  await kv.put("before", 1);
-  await untilComplete(site.path("n1"));
-  Deno.removeSync(site.path("n1"), { recursive: true });
-  const outcome = outcomeOf(kv.takeSnapshot({ timeoutMs: 1_000 }));
-  await assertRejects(() => node.finished, LostLogError);
-  assertNotEquals(await outcome, "ok");
-});
+unlessWindows("unlink").test(
+  "a snapshot that fails for the missing directory ends the node for that cause",
+  async () => {
+    await using site = new InProcessCluster();
+    const node = await site.start();
+    await using kv = connect({ endpoints: [node.url], discover: false });
+    await kv.put("before", 1);
+    await untilComplete(site.path("n1"));
+    Deno.removeSync(site.path("n1"), { recursive: true });
+    const outcome = outcomeOf(kv.takeSnapshot({ timeoutMs: 1_000 }));
+    await assertRejects(() => node.finished, LostLogError);
+    assertNotEquals(await outcome, "ok");
+  },
+);
 
 Deno.test("a machine that stops without its directory ends for that cause, and reports no bug", async () => {
   await using site = new InProcessCluster();

@@ -1,12 +1,14 @@
 // A directory that exists for one test.
 
+import { join } from "node:path";
+
 /** An empty directory, removed with its content after the test. */
 export class TemporaryDirectory implements Disposable {
   readonly path: string = Deno.makeTempDirSync();
 
   /** Writes a file into it and returns its path. */
   write(name: string, text: string): string {
-    const path = `${this.path}/${name}`;
+    const path = join(this.path, name);
     Deno.writeTextFileSync(path, text);
     return path;
   }

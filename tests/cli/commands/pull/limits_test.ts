@@ -1,6 +1,7 @@
 // The files that a pull must not write or delete.
 
 import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
+import { join } from "node:path";
 import { RawValue } from "@raftkv/client";
 import { refusalOfName } from "../../../../cli/commands/pull/file_name.ts";
 import { planPull } from "../../../../cli/commands/pull/plan.ts";
@@ -9,18 +10,16 @@ import { raftkv } from "../../fake_surroundings.ts";
 import { withNode, withToken } from "../../in_process_node.ts";
 import { folderOf } from "../sync/sources.ts";
 import { filesIn, putAll } from "./folders.ts";
+import { IS_WINDOWS, unlessWindows } from "../../../support/windows.ts";
 
-Deno.test("no key writes outside the folder, through a link or into a hidden path", () =>
+Deno.test("no key writes outside the folder or into a hidden path", () =>
   withNode(async ({ command, kv }) => {
     using site = folderOf({ "outside/file": "safe", "in/.git/config": "safe", "in/dir/x": "safe" });
-    Deno.symlinkSync("../outside", `${site.path}/in/linked`);
-    Deno.symlinkSync("../outside/file", `${site.path}/in/link`);
-    Deno.symlinkSync("../outside/new", `${site.path}/in/dangling`);
     const before = filesIn(site.path);
     const bad = [
       ...["../outside/file", "a/../../outside/file", `${site.path}/outside/file`],
       ...["", "a//b", "end/", "./dot", ".git/config", "a/.hidden", "\u200c.git/config"],
-      ...["linked/file", "linked/new/file", "link", "dangling"],
+      ...IS_WINDOWS ? ["a\\..\\..\\outside\\file", "good:stream", "GIT~1/config"] : [],
       ...["nul\0", "é".repeat(128), "dir", "dir/x/below", "both"],
     ];
     await putAll(
@@ -31,16 +30,37 @@ Deno.test("no key writes outside the folder, through a link or into a hidden pat
     const { skipped } = JSON.parse(stdout) as { skipped: { name: string }[] };
     assertEquals([code, skipped.map(({ name }) => name).sort()], [1, bad.sort()]);
     assertEquals(filesIn(site.path), { ...before, "in/good": "new", "in/both/good": "new" });
-    const { stderr } = await command(`pull p/ ${site.path}/in`);
-    assertMatch(stderr, /skipped, because its file is a link: p\/dangling, p\/link\n/);
   }));
 
-Deno.test("only --delete removes files, and only regular ones that are not left out", () =>
+unlessWindows("links").test(
+  "no key writes through a link, and --delete neither removes nor follows one",
+  () =>
+    withNode(async ({ command, kv }) => {
+      using site = folderOf({ "outside/file": "safe", "in/old": "1" });
+      Deno.symlinkSync("../outside", `${site.path}/in/linked`);
+      Deno.symlinkSync("../outside/file", `${site.path}/in/link`);
+      Deno.symlinkSync("../outside/new", `${site.path}/in/dangling`);
+      const { "in/old": _, ...others } = filesIn(site.path);
+      const expected = { ...others, "in/good": "new" };
+      await putAll(kv, { good: "new" });
+      assertEquals((await command(`pull p/ ${site.path}/in --delete --max-delete 1`)).code, 0);
+      assertEquals(filesIn(site.path), expected);
+
+      const bad = ["dangling", "link", "linked/file", "linked/new/file"];
+      await putAll(kv, Object.fromEntries(bad.map((name) => [name, "new"])));
+      const { code, stdout } = await command(`pull p/ ${site.path}/in --json`);
+      const { skipped } = JSON.parse(stdout) as { skipped: { name: string }[] };
+      assertEquals([code, skipped.map(({ name }) => name).sort()], [1, bad]);
+      assertEquals(filesIn(site.path), expected);
+      const { stderr } = await command(`pull p/ ${site.path}/in`);
+      assertMatch(stderr, /skipped, because its file is a link: p\/dangling, p\/link\n/);
+    }),
+);
+
+Deno.test("only --delete removes files, and only those that are not left out", () =>
   withNode(async ({ command, kv }) => {
     const spared = { "in/.env": "1", "in/.git/x": "1", "in/own/x": "1", "outside/file": "1" };
     using site = folderOf({ ...spared, "in/old": "1", "in/sub/old": "1" });
-    Deno.symlinkSync("../outside", `${site.path}/in/linked`);
-    Deno.symlinkSync("../outside/file", `${site.path}/in/link`);
     const before = filesIn(site.path);
     const pull = async (flags: string) =>
       (await command(`pull p/ ${site.path}/in --exclude own/ ${flags}`.trim())).code;
@@ -52,8 +72,7 @@ Deno.test("only --delete removes files, and only regular ones that are not left 
     assertEquals([await pull("--delete --max-delete 1"), filesIn(site.path)], [1, before]);
     assertEquals([await pull(""), filesIn(site.path)], [0, { ...before, "in/new": "2" }]);
     assertEquals(await pull("--delete --max-delete 2"), 0);
-    const links = { "in/link": "->", "in/linked": "->" };
-    assertEquals(filesIn(site.path), { ...spared, ...links, "in/new": "2" });
+    assertEquals(filesIn(site.path), { ...spared, "in/new": "2" });
   }));
 
 Deno.test("with --delete a file becomes a folder, and a folder a file unless something must stay", () =>
@@ -89,17 +108,23 @@ Deno.test("a key that is not UTF-8 has no file, since two of them could share on
   assertEquals(refusalOfName("a\udc80"), "its name is not UTF-8");
 });
 
-Deno.test("--delete spares the credentials in use, and what --exclude names by its full path", () =>
+Deno.test("--delete spares the credentials in use, and what --exclude names by its full path", (t) =>
   withToken({ read: ["p/"], write: [] }, async ({ env: { RAFTKV_TOKEN = "", ...env }, kv }) => {
     const spared = { "in/token": RAFTKV_TOKEN, "in/ca": "1", "in/a.local": "1", "in/own/x": "1" };
     using site = folderOf({ ...spared, "in/old": "1" });
     const folder = `${site.path}/in`;
-    Deno.symlinkSync("in/token", `${site.path}/link`);
     await putAll(kv, { new: "2" });
-    const line = `pull p/ ${folder} --delete --exclude ${folder}/*.local --exclude ${folder}/own/`;
-    const files = { RAFTKV_TOKEN_FILE: `${site.path}/link`, DENO_CERT: `${folder}/ca` };
+    const own = join(IS_WINDOWS ? folder.toUpperCase() : folder, "own/");
+    const line = `pull p/ ${folder} --delete --exclude ${folder}/*.local --exclude ${own}`;
+    const files = { RAFTKV_TOKEN_FILE: `${folder}/token`, DENO_CERT: `${folder}/ca` };
     await raftkv(line.split(" "), { env: { ...env, ...files } });
-    assertEquals(filesIn(site.path), { ...spared, "link": "->", "in/new": "2" });
+    assertEquals(filesIn(site.path), { ...spared, "in/new": "2" });
+    await unlessWindows("links").step(t, "behind a link", async () => {
+      files.RAFTKV_TOKEN_FILE = `${site.path}/link`;
+      Deno.symlinkSync("in/token", files.RAFTKV_TOKEN_FILE);
+      assertEquals((await raftkv(line.split(" "), { env: { ...env, ...files } })).code, 0);
+      assertEquals(filesIn(site.path), { ...spared, "link": "->", "in/new": "2" });
+    });
   }));
 
 Deno.test("--delete spares the certificates in use", async () => {
@@ -116,15 +141,19 @@ Deno.test("--delete spares the certificates in use", async () => {
   assertEquals(Object.keys(filesIn(path)).sort(), ["ca", "cert", "key", "new"]);
 });
 
-Deno.test("--delete refuses the root of the file system in any spelling", async () => {
+Deno.test("--delete refuses the root of the file system in any spelling", async (t) => {
   // Without a node, not even a broken guard lets the pull reach a file.
   await using absent = new InProcessCluster(IN_MEMORY);
   const env = { RAFTKV_ENDPOINTS: absent.url("n1") };
-  using site = folderOf({});
-  Deno.symlinkSync("/", `${site.path}/link`);
-  for (const folder of ["/", "//.", "/missing/..", `${site.path}/link`]) {
+  const refuses = async (folder: string) => {
     const line = `pull p/ ${folder} --delete --dry-run`;
     const { code, stderr } = await raftkv(line.split(" "), { env });
     assertEquals([code, stderr.includes("root of the file system")], [2, true], folder);
-  }
+  };
+  for (const folder of ["/", IS_WINDOWS ? "C:\\." : "//.", "/missing/.."]) await refuses(folder);
+  await unlessWindows("links").step(t, "behind a link", async () => {
+    using site = folderOf({});
+    Deno.symlinkSync("/", `${site.path}/link`);
+    await refuses(`${site.path}/link`);
+  });
 });

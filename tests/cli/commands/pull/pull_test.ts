@@ -5,6 +5,7 @@ import { rawJson } from "@raftkv/client";
 import { withNode } from "../../in_process_node.ts";
 import { folderOf } from "../sync/sources.ts";
 import { filesIn, putAll, Reloads } from "./folders.ts";
+import { IS_WINDOWS } from "../../../support/windows.ts";
 
 Deno.test("a folder that went through sync and pull has no difference", () =>
   withNode(async ({ command }) => {
@@ -12,11 +13,11 @@ Deno.test("a folder that went through sync and pull has no difference", () =>
       "bom.txt": "\ufeffé\r\n",
       "empty": "",
       "looks-like-json": '{ "a": 1 }',
-      "a/b/back\\slash and\nline": "text",
       "a/logo.png": Uint8Array.of(0x89, 0, 0xff),
-      "nul": "a\0b",
+      "zero": "a\0b",
       "README": "upper",
-      "readme": "lower",
+      // Windows has no such names.
+      ...IS_WINDOWS ? {} : { "readme": "lower", "nul": "", "a/b/back\\slash and\nline": "text" },
     };
     using source = folderOf({
       ...exact,
@@ -59,7 +60,8 @@ Deno.test("an equal file is not touched and causes no reload, and a changed one 
   withNode(async ({ command, kv }) => {
     using folder = folderOf({ "app.json": '{\n  "a": 1\n}\n', "secret": "old" });
     const statOf = (name: string) => Deno.statSync(`${folder.path}/${name}`);
-    Deno.chmodSync(`${folder.path}/secret`, 0o440);
+    // Windows replaces no read-only file.
+    Deno.chmodSync(`${folder.path}/secret`, IS_WINDOWS ? 0o640 : 0o440);
     const [json, secret] = [statOf("app.json"), statOf("secret")];
     const reloads = new Reloads(folder.path);
     await kv.put("p/app.json", { a: 1 });

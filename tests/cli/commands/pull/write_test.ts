@@ -10,6 +10,7 @@ import { CommandFailure } from "../../../../cli/failures.ts";
 import { withNode } from "../../in_process_node.ts";
 import { folderOf } from "../sync/sources.ts";
 import { filesIn, putAll } from "./folders.ts";
+import { IS_WINDOWS, unlessWindows } from "../../../support/windows.ts";
 
 /** Returns the arguments with which a folder gets exactly these files. */
 function planned(folder: string, names: readonly string[]) {
@@ -51,6 +52,7 @@ Deno.test("a reload is recorded before the first rename, and no signal ends the 
   using folder = folderOf({ a: "old", b: "old" });
   for (const name of ["a", "b"]) Deno.chmodSync(`${folder.path}/${name}`, 0o640);
   const { plan, options, own, stop } = planned(folder.path, ["a", "b"]);
+  const mode = modeOf(`${folder.path}/a`);
   let modes: number[] = [];
   own.markReload = () => {
     const files = filesIn(folder.path);
@@ -59,7 +61,7 @@ Deno.test("a reload is recorded before the first rename, and no signal ends the 
     return Promise.resolve(stop.abort());
   };
   await writePlan(plan, options);
-  assertEquals([modes, filesIn(folder.path)], [[0o640, 0o640], { a: "new", b: "new" }]);
+  assertEquals([modes, filesIn(folder.path)], [[mode, mode], { a: "new", b: "new" }]);
 });
 
 Deno.test("a pull removes the staged files of a killed one, but not those of another prefix", () =>
@@ -81,7 +83,10 @@ Deno.test("a failed rename is named, the other renames go on, and nothing is del
   const { plan, options, own } = planned(folder.path, ["a", "m", "z"]);
   Deno.mkdirSync(`${folder.path}/m`);
   const { message, exitCode } = await assertRejects(() => writePlan(plan, options), CommandFailure);
-  assertMatch(message, /\/m: Is a directory \(os error \d+\); other/);
+  assertMatch(
+    message,
+    IS_WINDOWS ? /\\m: .* \(os error 5\); other/ : /\/m: Is a directory \(os error \d+\); other/,
+  );
   assertEquals([exitCode, own.isReloadPending], [3, true]);
   own.clearReload();
   assertEquals(filesIn(folder.path), { a: "new", z: "new", old: "old" });
@@ -94,7 +99,7 @@ Deno.test("two pulls may mark the same reload, and delete the same file", async 
   for (const { plan, options } of pulls) await writePlan(plan, options);
 });
 
-Deno.test("a staged secret is never more readable than its target", async () => {
+unlessWindows("modes").test("a staged secret is never more readable than its target", async () => {
   using folder = folderOf({ "private/key": "old" });
   Deno.chmodSync(`${folder.path}/private/key`, 0o400);
   const { plan, options, own } = planned(folder.path, ["private/key"]);

@@ -78,7 +78,7 @@ Deno.test("an error at the start names the setting and its value", async () => {
     const { code, stderr } = await raftkv(["serve"], { env: { ...ALONE, [name]: value } });
     assertEquals(code, expected, stderr);
     assertStringIncludes(stderr, name);
-    assertStringIncludes(stderr, `"${value}"`);
+    assertStringIncludes(stderr, JSON.stringify(value));
   }
 });
 

@@ -1,6 +1,7 @@
 // The choice of a file in a directory with damaged backups, or with those of several stores.
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { join } from "node:path";
 import { TemporaryDirectory } from "../../../support/harness/temporary_directory.ts";
 import { until } from "../../../support/harness/until.ts";
 import { withNode } from "../../in_process_node.ts";
@@ -19,7 +20,7 @@ async function save(
   const { revision } = await kv.put("k", day);
   await command(`compact ${revision}`);
   const name = `raftkv-2000010${day}T000000Z-${revision}-${clusterId}-${storeId}.backup`;
-  const path = `${folder.path}/${name}`;
+  const path = join(folder.path, name);
   await command(`snapshot save ${path}`);
   return path;
 }

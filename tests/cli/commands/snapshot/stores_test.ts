@@ -1,6 +1,7 @@
 // The commands for a directory with the backups of several stores, and for a node without a majority.
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { sep } from "node:path";
 import { findingsOf } from "@raftkv/core/api/findings";
 import { listScheduled } from "@raftkv/server/backup-files";
 import { IDS, InProcessCluster } from "../../../support/harness/in_process_cluster.ts";
@@ -37,7 +38,7 @@ for (const [name, backups, last] of LAST_LINES) {
   Deno.test(`the list ends with the backup to restore: ${name}`, async () => {
     using folder = folderWith(...backups);
     const { stdout, stderr } = await raftkv(["snapshot", "list", folder.path]);
-    assertEquals(stdout.trimEnd().split("/").at(-1), nameOf(last + 1, backups[last]!));
+    assertEquals(stdout.trimEnd().split(sep).at(-1), nameOf(last + 1, backups[last]!));
     assertMatch(
       stderr,
       /of 2 stores.* --store\n.*: \d backups? from 2000-.*\n.* up to revision \d+\n$/,

@@ -3,6 +3,7 @@
 import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
 import { withNode } from "../../in_process_node.ts";
 import { contentsOf, folderOf } from "./sources.ts";
+import { IS_WINDOWS } from "../../../support/windows.ts";
 
 Deno.test("hidden files that exist are named, and their keys are not deleted", () =>
   withNode(async ({ kv, command }) => {
@@ -24,7 +25,8 @@ Deno.test("--exclude keeps names from being read, written and deleted", () =>
     const kept = ["s/#a", "s/db/x.local", "s/state//x", "s/top"];
     for (const key of [...kept, "s//gone", "s/../gone", "s/X.LOCAL"]) await kv.put(key, "old");
     using folder = folderOf({ "top": "new", "db/top": "new", "state/a.json": "{", "b.local": "" });
-    Deno.symlinkSync("..", `${folder.path}/common`);
+    if (IS_WINDOWS) Deno.mkdirSync(`${folder.path}/common`);
+    else Deno.symlinkSync("..", `${folder.path}/common`);
     const flags = ["*.local", "state/", "/top", "./common", "#a"].map((each) =>
       `--exclude ${each}`
     );

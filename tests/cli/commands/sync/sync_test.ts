@@ -3,6 +3,7 @@ import type { Given } from "../../fake_surroundings.ts";
 import { withNode, withToken } from "../../in_process_node.ts";
 import { answering, contentsOf, type Files, folderOf, manyFiles, revisionOf } from "./sources.ts";
 import { heavy } from "../../../support/heavy.ts";
+import { unlessWindows } from "../../../support/windows.ts";
 
 Deno.test("each file of a folder is a key, and a second run writes nothing", () =>
   withNode(async ({ kv, command }) => {
@@ -80,7 +81,7 @@ Deno.test("sync leaves locks and leased keys alone", () =>
     assertEquals((await command("sync - raftkv/ --check", { stdin: "in=new" })).code, 1);
   }));
 
-Deno.test("a wrong source or prefix changes nothing", () =>
+Deno.test("a wrong source or prefix changes nothing", (t) =>
   withNode(async ({ kv, command }) => {
     await kv.put("shop/a", 1);
     const before = await revisionOf(kv);
@@ -107,11 +108,13 @@ Deno.test("a wrong source or prefix changes nothing", () =>
       ".": "contains it",
       "none": "nothing",
     };
-    for (const [target, says] of Object.entries(links)) {
-      Deno.symlinkSync(target, `${folder.path}/in/link`);
-      await refuses(`${folder.path}/in shop/`, says);
-      Deno.removeSync(`${folder.path}/in/link`);
-    }
+    await unlessWindows("links").step(t, "a wrong link", async () => {
+      for (const [target, says] of Object.entries(links)) {
+        Deno.symlinkSync(target, `${folder.path}/in/link`);
+        await refuses(`${folder.path}/in shop/`, says);
+        Deno.removeSync(`${folder.path}/in/link`);
+      }
+    });
     for (const prefix of ["", "shop"]) await refuses(`${folder.path} ${prefix}`, "must end in");
     await refuses("missing shop/", "no such file");
     await refuses("- shop/", "has no keys", { stdin: "\n" });
@@ -119,14 +122,17 @@ Deno.test("a wrong source or prefix changes nothing", () =>
     await refuses("- shop/", "raftkv import", { stdin: "SQLite format 3\0" });
   }));
 
-Deno.test("links within the folder are followed, as in a volume of Kubernetes", () =>
-  withNode(async ({ kv, command }) => {
-    using folder = folderOf({ "..2026/a": "1" });
-    Deno.symlinkSync("..2026", `${folder.path}/..data`);
-    Deno.symlinkSync("..data/a", `${folder.path}/a`);
-    await command(`sync ${folder.path} shop/`);
-    assertEquals(await contentsOf(kv), { "shop/a": '"1"' });
-  }));
+unlessWindows("links").test(
+  "links within the folder are followed, as in a volume of Kubernetes",
+  () =>
+    withNode(async ({ kv, command }) => {
+      using folder = folderOf({ "..2026/a": "1" });
+      Deno.symlinkSync("..2026", `${folder.path}/..data`);
+      Deno.symlinkSync("..data/a", `${folder.path}/a`);
+      await command(`sync ${folder.path} shop/`);
+      assertEquals(await contentsOf(kv), { "shop/a": '"1"' });
+    }),
+);
 
 heavy.test("a plan is atomic exactly while it fits one transaction", () =>
   withNode(async ({ kv, command }) => {
