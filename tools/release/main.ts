@@ -3,7 +3,7 @@
 // To make a release:
 //
 // 1. Describe it in the changelog under "Unreleased". Run `.ci/run --release`, and the tasks
-//    `stress mutants` and `stress endurance --minutes 30`.
+//    `stress mutants`, `stress windows` and `stress endurance --minutes 30`.
 // 2. Run `deno task release --prepare 1.2.3`, read the changes, and commit them.
 // 3. Push the commit and the tag `v1.2.3`. .github/workflows/release.yml tests and publishes
 //    everything. If it breaks off, run it again. Do not move the tag once a package is on JSR.

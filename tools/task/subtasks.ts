@@ -71,6 +71,10 @@ export const SUBTASKS = {
       "run -A tools/mutants/main.ts",
     ],
     smoke: ["Run the README's lines against a built program: COMMAND", "run -A tools/smoke.ts"],
+    windows: [
+      "Follow the README with Deno for Windows, under Wine: --wine FOLDER --no-tests",
+      "test -P tests/windows/stress.ts --",
+    ],
     long: [
       "Run tests/long: more kills, seeds and installs",
       "test -P --env-file=tests/system.env tests/long",
