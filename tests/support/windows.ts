@@ -5,6 +5,7 @@ export const IS_WINDOWS: boolean = Deno.build.os === "windows";
 const REASONS = {
   links: "Wine has no symbolic links, and Windows only with a privilege",
   modes: "Windows has no file modes",
+  partialWrites: "a socket of Windows takes a write of any size at once",
   unlink: "an open file keeps its name under Wine, and on some file systems of Windows",
 };
 

@@ -15,6 +15,7 @@ import { ManualClock } from "../../support/host.ts";
 import { connect, withNode } from "../ws_client.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { heavy } from "../../support/heavy.ts";
+import { unlessWindows } from "../../support/windows.ts";
 
 const MIB = 2 ** 20;
 const VALUE_BYTES = 1_000_000;
@@ -92,7 +93,8 @@ Deno.test("a body that has arrived waits for the budget for a time, while few ot
 });
 
 for (const http2 of [false, true]) {
-  Deno.test(`HTTP/${http2 ? 2 : 1}: a large response holds its window until it is sent`, async () => {
+  const tests = http2 ? Deno : unlessWindows("partialWrites");
+  tests.test(`HTTP/${http2 ? 2 : 1}: a large response holds its window until it is sent`, async () => {
     const trace: string[] = [];
     const handle = ({ whenSent }: HttpRequest) => {
       whenSent!(() => trace.push("sent"));
