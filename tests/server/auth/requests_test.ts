@@ -51,10 +51,10 @@ heavy.test("every route but the probes needs a token, and what the store keeps o
 Deno.test("no response tells a caller without a right whether a key exists", async () => {
   await using site = new InProcessCluster();
   const { node, root, token } = await site.withTenant();
-  const answers = () =>
-    Promise.all(
-      [undefined, token].flatMap((each) => ROUTES.map((route) => ask(node.url, route, each))),
-    );
+  // One at a time: in a burst, the last ones can time out in the queue.
+  const answersTo = (each?: string) =>
+    Array.fromAsync(ROUTES, (route) => ask(node.url, route, each));
+  const answers = async () => [await answersTo(), await answersTo(token)];
   const without = await answers();
   await root.put("secret", 1);
   assertEquals(await answers(), without);

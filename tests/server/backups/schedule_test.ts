@@ -1,6 +1,7 @@
 // The schedule of backups, on a clock that the tests set; and the status of a cluster that has one.
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { join } from "node:path";
 import { ApiError } from "@raftkv/core/api";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { listScheduled } from "@raftkv/server/backup-files";
@@ -121,7 +122,7 @@ Deno.test("a draft that a crash has left is deleted once it is old", async () =>
   Deno.utimeSync(fresh!, 1, new Date(site.clock.dateMs()));
   await site.runHours(site.start(), 1);
   const drafts = [...Deno.readDirSync(site.directory)].filter(({ name }) => /partial/.test(name));
-  assertEquals(drafts.map(({ name }) => `${site.directory}/${name}`), [fresh]);
+  assertEquals(drafts.map(({ name }) => join(site.directory, name)), [fresh]);
 });
 
 heavy.test("every node knows the last backup and the failures of the others", async () => {
