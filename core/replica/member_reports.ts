@@ -1,10 +1,10 @@
-// Collects the version, the clock and the quota of every member. The leader turns them into commands, so
-// that no entry's result depends on the machine that applies it.
+// Exchanges reports with the other members, and keeps the latest of each. The leader turns them into
+// commands, so that no entry's result depends on the machine that applies it. member_versions.ts,
+// member_clocks.ts and member_quotas.ts each evaluate one subject of the reports.
 
 import type { Configuration } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
 import { type Instant, systemMsOf } from "../raft/instant.ts";
-import { quorumValue } from "../raft/quorum.ts";
 import type {
   BackupReport,
   HostReport,
@@ -13,28 +13,13 @@ import type {
   ReportMessage,
 } from "../raft/report_message.ts";
 import { drawId } from "../random.ts";
-import { lacksMemory } from "./learner_quota.ts";
+import { quorumTimeOf, REPORT_INTERVAL_MS, skewMsOf } from "./member_clocks.ts";
 import type { ReceivedReport } from "./messages.ts";
 import type { ReplicaOptions, Reporting } from "./options.ts";
 import type { ReplicaOutput } from "./output.ts";
-import type { QuorumTime, ReportedQuota, StateMachine } from "./state_machine.ts";
+import type { StateMachine } from "./state_machine.ts";
 
-/** The time between two requests to a member, unless a deadline is near. */
-const INTERVAL_MS = 1_000;
-
-/** The age at which the reading of a clock stops to count. */
-const AGE_MS_MAX = 3 * INTERVAL_MS;
-
-type Machine = Pick<
-  StateMachine<unknown>,
-  "revision" | "nextDeadlineMs" | "quotaBytes" | "isFullAt"
->;
-
-/** The progress of a leader's state machine. */
-interface Applied {
-  /** Whether it has all entries of earlier terms. Until then the leader does not know its size. */
-  readonly isCurrent: boolean;
-}
+type Machine = Pick<StateMachine<unknown>, "revision" | "nextDeadlineMs">;
 
 interface SentRequest {
   readonly requestId: number;
@@ -78,6 +63,11 @@ export class MemberReports {
     return this.#latest;
   }
 
+  /** Whether a peer is connected, and its release sends reports. */
+  isAsked(peer: NodeId): boolean {
+    return this.#peers.has(peer);
+  }
+
   /** Asks a peer that has connected, if its release knows the request. */
   onPeerUp(peer: NodeId): void {
     this.onPeerDown(peer);
@@ -93,31 +83,15 @@ export class MemberReports {
   }
 
   /** Answers a request, or keeps the report of a response. */
-  onMessage(
-    from: NodeId,
-    message: ReportMessage,
-    now: Instant,
-  ): void {
+  onMessage(from: NodeId, message: ReportMessage, now: Instant): void {
+    if (message.type === "report_request") return this.#answer(from, message.requestId, now);
     const known = this.#latest.get(from);
-    if (message.type !== "report_request" && message.type !== "report_response") {
+    if (message.type !== "report_response") {
       if (known !== undefined) this.#latest.set(from, { ...known, ...fieldOf(message) });
       return;
     }
-    const { requestId } = message;
-    if (message.type === "report_request") {
-      this.#output.send(from, { type: "report_response", requestId, ...this.#own(now) });
-      const { machine } = this.#reporting;
-      if (machine?.isUnderstoodBy(from)) {
-        this.#output.send(from, { type: "machine_report", versionMax: machine.versionMax });
-      }
-      const backups = known && this.#reporting.backupsFor?.(known.stateVersion);
-      if (backups) this.#output.send(from, { type: "backup_report", ...backups });
-      const host = known && this.#reporting.hostFor?.(known.stateVersion);
-      if (host) this.#output.send(from, { type: "host_report", host });
-      return;
-    }
     const sent = this.#peers.get(from);
-    if (sent?.requestId !== requestId) return;
+    if (sent?.requestId !== message.requestId) return;
     this.#peers.set(from, null);
     this.#latest.set(from, { ...known, ...received(message, sent, now) });
   }
@@ -131,7 +105,7 @@ export class MemberReports {
     if (monotonicMs < this.#dueMs) return;
     this.#dueMs = monotonicMs + this.#heartbeatMs / 2;
     const isUrgent = node.role === "leader" && this.#isDeadlineNear(node.configuration, now);
-    if (!isUrgent && monotonicMs < this.#askedMs + INTERVAL_MS) return;
+    if (!isUrgent && monotonicMs < this.#askedMs + REPORT_INTERVAL_MS) return;
     this.#askedMs = monotonicMs;
     const { revision } = this.#machine;
     const next = { requestId: ++this.#lastRequestId, sentMs: monotonicMs, revision };
@@ -146,64 +120,26 @@ export class MemberReports {
     }
   }
 
-  /** Returns the newest version of the state that all members agree to; 0 while a report is missing. */
-  stateVersion({ members }: Configuration): number {
-    const versions = members.map(({ id }) => this.#latest.get(id)?.stateVersion ?? 0);
-    return Math.min(this.#reporting.stateVersion, ...versions);
-  }
-
-  /** Returns the newest version of a program's machine that all members declare; 0 while one is silent. */
-  machineVersion({ members }: Configuration): number {
-    const versions = members.map(({ id }) => this.#latest.get(id)?.machineVersionMax ?? 0);
-    return Math.min(this.#reporting.machine?.versionMax ?? 0, ...versions);
-  }
-
-  /**
-   * Returns the quota of each member. That of a learner counts only if the state fits it.
-   *
-   * @returns Undefined until the state is current: the leader takes the quota of a silent member from
-   *   its state, and would replace a later one in the log.
-   */
-  quotas(
-    configuration: Configuration,
-    { isCurrent }: Applied,
-  ): readonly ReportedQuota[] | undefined {
-    if (!isCurrent) return undefined;
-    return configuration.members.map(({ id }) => {
-      if (this.#lacksMemory(id, configuration)) return { id, bytes: 0 };
-      return { id, bytes: this.#latest.get(id)?.quotaBytes ?? null };
-    });
-  }
-
-  /** Whether a learner is known to have memory for the state, or its release has no quota. */
-  hasMemory(learner: NodeId, configuration: Configuration, { isCurrent }: Applied): boolean {
-    if (this.#machine.isFullAt === undefined) return true;
-    if (!this.#latest.has(learner)) return !this.#peers.has(learner);
-    return isCurrent && !this.#lacksMemory(learner, configuration);
-  }
-
-  /** Returns the latest time that the clocks of a quorum have shown; null without their reports. */
-  quorumTime(configuration: Configuration, { monotonicMs }: Instant): QuorumTime | null {
-    const timeOf = (id: NodeId) => {
-      const report = this.#latest.get(id);
-      const isFresh = report !== undefined && monotonicMs - report.receivedMs <= AGE_MS_MAX;
-      return isFresh ? report.timeMs : -Infinity;
-    };
-    const timeMs = quorumValue(configuration, timeOf);
-    if (timeMs === -Infinity) return null;
-    const revisionOf = (id: NodeId) => timeOf(id) >= timeMs ? this.#latest.get(id)!.revision : 0;
-    return { timeMs, revision: quorumValue(configuration, revisionOf) };
-  }
-
-  #lacksMemory(id: NodeId, configuration: Configuration): boolean {
-    return lacksMemory(id, { machine: this.#machine, configuration, reports: this.#latest });
+  /** Sends this node's report, and each further one that the peer's release can read. */
+  #answer(peer: NodeId, requestId: number, now: Instant): void {
+    this.#output.send(peer, { type: "report_response", requestId, ...this.#own(now) });
+    const { machine } = this.#reporting;
+    if (machine?.isUnderstoodBy(peer)) {
+      this.#output.send(peer, { type: "machine_report", versionMax: machine.versionMax });
+    }
+    const known = this.#latest.get(peer);
+    if (known === undefined) return;
+    const backups = this.#reporting.backupsFor?.(known.stateVersion);
+    if (backups) this.#output.send(peer, { type: "backup_report", ...backups });
+    const host = this.#reporting.hostFor?.(known.stateVersion);
+    if (host) this.#output.send(peer, { type: "host_report", host });
   }
 
   #isDeadlineNear(configuration: Configuration, now: Instant): boolean {
     const { nextDeadlineMs = Infinity } = this.#machine;
     if (nextDeadlineMs === Infinity) return false;
-    const time = this.quorumTime(configuration, now);
-    return time === null || nextDeadlineMs <= time.timeMs + INTERVAL_MS + this.#heartbeatMs;
+    const time = quorumTimeOf(this.#latest, { configuration, now });
+    return time === null || nextDeadlineMs <= time.timeMs + REPORT_INTERVAL_MS + this.#heartbeatMs;
   }
 
   #own(now: Instant): MemberReport {
@@ -228,8 +164,6 @@ function received(
   { sentMs, revision }: SentRequest,
   now: Instant,
 ): ReceivedReport {
-  // The member read its clock at some moment of the round trip. Only the rest is skew.
-  const aheadMs = timeMs - systemMsOf(now);
-  const skewMs = aheadMs > 0 ? aheadMs : Math.min(0, Math.ceil(aheadMs + now.monotonicMs - sentMs));
+  const skewMs = skewMsOf(timeMs, { sentMs, now });
   return { stateVersion, timeMs, quotaBytes, revision, receivedMs: now.monotonicMs, skewMs };
 }

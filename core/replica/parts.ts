@@ -7,7 +7,9 @@ import { AppliedRecorder } from "./applied_recorder.ts";
 import { CatchUp } from "./catch_up.ts";
 import { ContentChecker } from "./content_checker.ts";
 import { CorruptionChecker } from "./corruption_checker.ts";
+import { MemberQuotas } from "./member_quotas.ts";
 import { MemberReports } from "./member_reports.ts";
+import { MemberVersions } from "./member_versions.ts";
 import { OpenRequests } from "./open_requests.ts";
 import type { ReplicaOptions } from "./options.ts";
 import type { ReplicaOutput } from "./output.ts";
@@ -38,7 +40,9 @@ export class ReplicaParts<Result> {
   readonly removal: RemovalDetector;
   readonly maintenance: PeriodicCommands;
   readonly repairs: Repairs;
-  readonly reports: MemberReports | null;
+  readonly reports: MemberReports | null = null;
+  readonly versions: MemberVersions | null = null;
+  readonly quotas: MemberQuotas | null = null;
   readonly policy: SnapshotPolicy;
   readonly heartbeatMs: number;
   /** The time for which the node waits for the response of a peer that may be gone. */
@@ -69,9 +73,11 @@ export class ReplicaParts<Result> {
     this.contents = new ContentChecker({ node, machine, hashContents, output, nowMs });
     this.maintenance = new PeriodicCommands(machine, { node, random });
     this.repairs = new Repairs(node, { heartbeatMs, output });
-    this.reports = reporting === undefined
-      ? null
-      : new MemberReports({ ...options, reporting }, output);
+    if (reporting !== undefined) {
+      this.reports = new MemberReports({ ...options, reporting }, output);
+      this.versions = new MemberVersions(this.reports, reporting);
+      this.quotas = new MemberQuotas(this.reports, machine);
+    }
     const newest = recovered.snapshot;
     this.policy = new SnapshotPolicy(options.snapshotLogBytesMin, newest, random);
     this.policy.measure(machine);

@@ -1,7 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { DEFAULT_TIMING, type NodeId, type ReportRequest } from "@raftkv/core/raft";
 import { pcg32 } from "../../../core/random.ts";
+import { quorumTimeOf } from "../../../core/replica/member_clocks.ts";
+import { MemberQuotas } from "../../../core/replica/member_quotas.ts";
 import { MemberReports } from "../../../core/replica/member_reports.ts";
+import { MemberVersions } from "../../../core/replica/member_versions.ts";
 import { ReplicaOutput } from "../../../core/replica/output.ts";
 import { members } from "../../support/harness/raft_messages.ts";
 
@@ -24,16 +27,18 @@ class Harness {
     },
   };
   readonly reports: MemberReports;
+  readonly versions: MemberVersions;
+  readonly quotas: MemberQuotas;
   readonly #output = new ReplicaOutput();
   readonly #asked = new Map<NodeId, number>();
   nowMs = 0;
 
   constructor(isUnderstoodBy = (_: NodeId) => true) {
     const own = { id: n1, machine: this.machine, timing: DEFAULT_TIMING, random: pcg32(1) };
-    this.reports = new MemberReports(
-      { ...own, reporting: { stateVersion: 3, isUnderstoodBy, backupsFor, hostFor } },
-      this.#output,
-    );
+    const reporting = { stateVersion: 3, isUnderstoodBy, backupsFor, hostFor };
+    this.reports = new MemberReports({ ...own, reporting }, this.#output);
+    this.versions = new MemberVersions(this.reports, reporting);
+    this.quotas = new MemberQuotas(this.reports, this.machine);
     for (const peer of [n2, n3]) this.reports.onPeerUp(peer);
   }
 
@@ -42,7 +47,7 @@ class Harness {
   }
 
   get time() {
-    return this.reports.quorumTime(configuration, this.now);
+    return quorumTimeOf(this.reports.latest, { configuration, now: this.now });
   }
 
   /** Returns the peers that the leader asks at a time. */
@@ -74,7 +79,7 @@ class Harness {
 
 Deno.test("a version needs the word of every member on its present connection", () => {
   const harness = new Harness();
-  const version = () => harness.reports.stateVersion(configuration);
+  const version = () => harness.versions.stateVersion(configuration);
   harness.askAt(0);
   harness.answer(n2);
   assertEquals(version(), 0);
@@ -155,9 +160,9 @@ Deno.test("a learner's quota counts, and the learner may vote, only if the state
     harness.machine.sizeBytes = sizeBytes;
     harness.askAt(0);
     if (quotaBytes !== undefined) harness.answer(n3, { quotaBytes });
-    const { reports } = harness;
-    assertEquals(reports.quotas(joining, { isCurrent })?.[2]?.bytes, counts, why);
-    assertEquals(reports.hasMemory(n3, joining, { isCurrent }), mayVote === true, why);
+    const { quotas } = harness;
+    assertEquals(quotas.list(joining, { isCurrent })?.[2]?.bytes, counts, why);
+    assertEquals(quotas.hasMemory(n3, joining, { isCurrent }), mayVote === true, why);
   }
 });
 
@@ -166,7 +171,7 @@ Deno.test("a voter's quota always counts, and a learner without reports may vote
   harness.askAt(0);
   harness.answer(n2, { quotaBytes: 40 });
   const joining = { ...configuration, voters: [n1, n2], learners: [n3] };
-  assertEquals(harness.reports.quotas(joining, { isCurrent: true })?.[1]?.bytes, 40);
-  assertEquals(harness.reports.quotas(joining, { isCurrent: false }), undefined);
-  assertEquals(harness.reports.hasMemory(n3, joining, { isCurrent: true }), true);
+  assertEquals(harness.quotas.list(joining, { isCurrent: true })?.[1]?.bytes, 40);
+  assertEquals(harness.quotas.list(joining, { isCurrent: false }), undefined);
+  assertEquals(harness.quotas.hasMemory(n3, joining, { isCurrent: true }), true);
 });

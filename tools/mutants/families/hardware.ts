@@ -140,9 +140,10 @@ export const HARDWARE: readonly Mutant[] = [
   {
     row: "own 334",
     bug: "one wrong clock decides the deadlines of keys",
-    file: "core/replica/member_reports.ts",
+    file: "core/replica/member_clocks.ts",
     anchor: "quorumValue(configuration, timeOf);",
-    replacement: "timeOf(this.#id);",
+    // A node's own report is the first.
+    replacement: "timeOf([...reports.keys()][0]!);",
     killer: nodeSeeds(["I83"], {
       only: ["clock-jump"],
       plan: ["3 nodes", "latest version"],

@@ -221,8 +221,8 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 218",
     bug: "a version of a machine begins once the leader has it",
-    file: "core/replica/member_reports.ts",
-    anchor: "Math.min(this.#reporting.machine?.versionMax ?? 0, ...versions)",
+    file: "core/replica/member_versions.ts",
+    anchor: "Math.min(this.#own.machine?.versionMax ?? 0, ...versions)",
     replacement: "Math.max(...versions)",
     killer: machineSeeds(["I61", "I66"], {
       only: ["upgrade"],

@@ -7,18 +7,19 @@ export const TIME: readonly Mutant[] = [
   {
     row: "own 69",
     bug: "deadlines pass by the leader's clock alone",
-    file: "core/replica/member_reports.ts",
+    file: "core/replica/member_clocks.ts",
     anchor: "quorumValue(configuration, timeOf);",
+    // A node's own report is the first.
     replacement:
-      "timeOf(this.#id);\n    if (timeMs > 0) return { timeMs, revision: this.#latest.get(this.#id)!.revision };",
+      "timeOf([...reports.keys()][0]!);\n    if (timeMs > 0) return { timeMs, revision: [...reports.values()][0]!.revision };",
     killer: { harness: "sim", seeds: 600, plan: ["wrong_clock", "3 nodes"], rules: ["I52"] },
   },
   {
     row: "own 70",
     bug: "the reading of a clock that was corrected since deletes later keys",
-    file: "core/replica/member_reports.ts",
+    file: "core/replica/member_clocks.ts",
     anchor: "quorumValue(configuration, revisionOf)",
-    replacement: "this.#machine.revision",
+    replacement: "Number.MAX_SAFE_INTEGER",
     killer: {
       harness: "sim",
       from: 3_000,
@@ -83,7 +84,7 @@ export const TIME: readonly Mutant[] = [
   {
     row: "own 77",
     bug: "a version begins while a member has not reported",
-    file: "core/replica/member_reports.ts",
+    file: "core/replica/member_versions.ts",
     anchor: "?.stateVersion ?? 0",
     replacement: "?.stateVersion ?? Infinity",
     killer: { harness: "sim", seeds: 100, plan: ["upgrade"], rules: ["I53"] },

@@ -1,0 +1,40 @@
+// Compares the clocks that the members have reported, so that no single clock decides a deadline.
+
+import type { Configuration } from "../raft/configuration.ts";
+import type { NodeId } from "../raft/ids.ts";
+import { type Instant, systemMsOf } from "../raft/instant.ts";
+import { quorumValue } from "../raft/quorum.ts";
+import type { ReceivedReport } from "./messages.ts";
+import type { QuorumTime } from "./state_machine.ts";
+
+/** The time between two readings of a member's clock, unless a deadline is near. */
+export const REPORT_INTERVAL_MS = 1_000;
+
+/** The age at which a reading no longer counts. */
+const AGE_MS_MAX = 3 * REPORT_INTERVAL_MS;
+
+/** Returns the latest time that the clocks of a quorum have shown; null without their reports. */
+export function quorumTimeOf(
+  reports: ReadonlyMap<NodeId, ReceivedReport>,
+  { configuration, now }: { readonly configuration: Configuration; readonly now: Instant },
+): QuorumTime | null {
+  const timeOf = (id: NodeId) => {
+    const report = reports.get(id);
+    const isFresh = report !== undefined && now.monotonicMs - report.receivedMs <= AGE_MS_MAX;
+    return isFresh ? report.timeMs : -Infinity;
+  };
+  const timeMs = quorumValue(configuration, timeOf);
+  if (timeMs === -Infinity) return null;
+  const revisionOf = (id: NodeId) => timeOf(id) >= timeMs ? reports.get(id)!.revision : 0;
+  return { timeMs, revision: quorumValue(configuration, revisionOf) };
+}
+
+/** Returns how far a reported time is ahead of this node's clock, which asked for it at `sentMs`. */
+export function skewMsOf(
+  timeMs: number,
+  { sentMs, now }: { readonly sentMs: number; readonly now: Instant },
+): number {
+  // The member read its clock at some moment of the round trip. Only the rest is skew.
+  const aheadMs = timeMs - systemMsOf(now);
+  return aheadMs > 0 ? aheadMs : Math.min(0, Math.ceil(aheadMs + now.monotonicMs - sentMs));
+}
