@@ -1,0 +1,35 @@
+// Remembers the URLs that the settings or another node named for members. The log may have an old URL of
+// a member that has moved, so a node tries these too.
+
+import type { Member } from "@raftkv/core/raft";
+
+/** More than any cluster has. */
+const URLS_MAX = 64;
+
+/** The most recently named URLs of members. */
+export class MemberUrls {
+  /** The newest is the last. */
+  readonly #named = new Map<string, Member>();
+
+  /** The URLs of all members, the newest last. */
+  get all(): string[] {
+    return Array.from(this.#named.values(), ({ url }) => url);
+  }
+
+  /** Notes a member's URL as the newest. */
+  add(member: Member): void {
+    const key = `${member.id} ${member.url}`;
+    this.#named.delete(key);
+    this.#named.set(key, member);
+    const [oldest = key] = this.#named.keys();
+    if (this.#named.size > URLS_MAX) this.#named.delete(oldest);
+  }
+
+  /** Returns the URLs of a member besides the given one, the newest first. */
+  othersOf(member: Member): string[] {
+    return [...this.#named.values()]
+      .filter(({ id, url }) => id === member.id && url !== member.url)
+      .map(({ url }) => url)
+      .reverse();
+  }
+}
