@@ -17,9 +17,12 @@ export const TIME: readonly Mutant[] = [
   {
     row: "own 70",
     bug: "the reading of a clock that was corrected since deletes later keys",
-    file: "core/replica/member_clocks.ts",
-    anchor: "quorumValue(configuration, revisionOf)",
-    replacement: "Number.MAX_SAFE_INTEGER",
+    file: "core/replica/replica.ts",
+    anchor: "quorumTime: quorumTimeOf(",
+    replacement: `quorumTime: ((...args) => {
+      const time = quorumTimeOf(...args);
+      return time && { ...time, revision: this.#machine.revision };
+    })(`,
     killer: {
       harness: "sim",
       from: 3_000,
