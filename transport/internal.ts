@@ -13,7 +13,7 @@ export { SocketMesh } from "./mesh.ts";
 export { LINK_HEADERS, MovingSocket, type MovingSocketOptions } from "./moving_socket.ts";
 export { type DialExtras, dialWsWith } from "./open_mesh.ts";
 export { peerSocketOfWs, type WsSocket } from "./peer_socket.ts";
-export { addressOf, connectTcp, hasTls } from "./tcp.ts";
+export { connectTcp, hasTls } from "./tcp.ts";
 export { type Certificate, decodePem, parseCertificate } from "./tls/certificate.ts";
 export { connectTls, type ConnectTlsOptions, handshakeAsClient } from "./tls/connect.ts";
 export { hostOf } from "./tls/names.ts";

@@ -2,11 +2,12 @@
 
 // @ts-types="./ws.d.ts"
 import { type ClientOptions, WebSocket } from "ws";
+import { addressOf } from "@raftkv/core/api/address/internal";
 import { FRAME_BYTES_MAX } from "./frame.ts";
 import { systemLookups } from "./lookup.ts";
 import { type Mesh, type MeshOptions as SocketMeshOptions, openMeshOver } from "./mesh.ts";
 import { type DialPeer, type PeerSocket, peerSocketOfWs } from "./peer_socket.ts";
-import { addressOf, connectTcp, hasTls } from "./tcp.ts";
+import { connectTcp, hasTls } from "./tcp.ts";
 import { connectTls, type ConnectTlsOptions } from "./tls/connect.ts";
 
 /** The options of a mesh over WebSockets. */
@@ -65,7 +66,7 @@ export function dialWsWith(
     const { signal } = ended;
     const connecting = hasTls(url)
       ? connectTls(url, { ...tls, protocol: "http/1.1", signal, onServer })
-      : connectTcp(addressOf(url), signal);
+      : connectTcp(addressOf(new URL(url)), signal);
     connecting.then((socket) => onDone(null, socket), (error) => signal.aborted || onDone(error));
   };
   const webSocket = new WebSocket(url, {

@@ -10,12 +10,6 @@ export function hasTls(url: string): boolean {
   return ["https:", "wss:"].includes(new URL(url).protocol);
 }
 
-/** Returns the host and the port of a URL of HTTP or WebSocket. */
-export function addressOf(url: string): Address {
-  const { hostname, port } = new URL(url);
-  return { host: hostname.replace(/^\[|\]$/g, ""), port: Number(port || (hasTls(url) ? 443 : 80)) };
-}
-
 /**
  * Connects with TCP_NODELAY. The signal ends the attempt, but not a connection that was handed out.
  *

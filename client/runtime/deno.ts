@@ -2,6 +2,7 @@
 // permissions, and follows the variables of a proxy. Its own `WebSocket` serves where a proxy or a mock must
 // get the connection.
 
+import { addressOf } from "@raftkv/core/api/address/internal";
 import type { Fetch } from "../connection/http.ts";
 import type { OpenSocket } from "../connection/socket.ts";
 import { deno, type HttpClient } from "./deno_api.ts";
@@ -9,7 +10,7 @@ import { denoDial } from "./deno_dial.ts";
 import { fetchLookups } from "./deno_lookups.ts";
 import { isLocal, mayUseProxy, ProxyBypass } from "./deno_proxy.ts";
 import { keeper } from "./idle_sockets.ts";
-import { addressOf, type FetchPool, type Network } from "./offers.ts";
+import type { FetchPool, Network } from "./offers.ts";
 import { TcpWebSocket } from "./tcp_web_socket.ts";
 import type { TlsOptions } from "./tls_options.ts";
 import { isClassMocked } from "./web.ts";

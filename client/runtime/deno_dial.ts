@@ -1,7 +1,8 @@
 // TCP connections in Deno. They avoid its `node:tls`, which accepts certificates that its `fetch` refuses.
 
+import { addressOf } from "@raftkv/core/api/address/internal";
 import { deno, type DenoConnection } from "./deno_api.ts";
-import { addressOf, type Dial, type TcpConnection } from "./offers.ts";
+import type { Dial, TcpConnection } from "./offers.ts";
 import type { TlsOptions } from "./tls_options.ts";
 
 /** The servers that have left the last handshake unanswered. All clients of a process share its descriptors. */
@@ -10,12 +11,12 @@ const silentServers = new Set<string>();
 /** Returns the dial of Deno, which checks a certificate as its `fetch` does. */
 export function denoDial({ ca, ...own }: TlsOptions): Dial {
   return async (url, signal) => {
-    const address = addressOf(url);
+    const { host: hostname, port } = addressOf(url);
     if (silentServers.has(url.origin)) await anyAnswer(url, signal);
-    const plain = await deno().connect({ ...address, signal });
+    const plain = await deno().connect({ hostname, port, signal });
     closeWith(signal, plain).setNoDelay();
     if (url.protocol === "ws:") return connectionOf(plain);
-    const options = { ...address, ...own, caCerts: ca === undefined ? [] : [ca] };
+    const options = { hostname, port, ...own, caCerts: ca === undefined ? [] : [ca] };
     // Only `connectTls` takes a client certificate. It has no TCP_NODELAY, and no signal ends its wait for
     // a host, so the plain connection has shown that the host is there.
     if (own.cert !== undefined) plain[Symbol.dispose]();

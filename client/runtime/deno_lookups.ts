@@ -1,11 +1,11 @@
 // The DNS lookups of Deno's `fetch`.
 
+import { addressOf } from "@raftkv/core/api/address/internal";
 import { SLOW_MS } from "../connection/limits.ts";
 import { type Lookups, unanswered } from "../connection/lookups.ts";
 import { systemTimers, type Timers } from "../time/timers.ts";
 import { mayUseProxy } from "./deno_proxy.ts";
 import { builtIn } from "./node_api.ts";
-import { addressOf } from "./offers.ts";
 
 const NEEDS_NO_DNS = /^(?:\[|[\d.]+$|localhost$)/;
 

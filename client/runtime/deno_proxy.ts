@@ -1,8 +1,8 @@
 // Deno's proxies: tells whether one applies, and keeps requests for this machine from one, which cannot
 // reach it.
 
+import { addressOf } from "@raftkv/core/api/address/internal";
 import { deno, type HttpClient } from "./deno_api.ts";
-import { addressOf } from "./offers.ts";
 
 /** The origin of a URL on this machine, without TLS. */
 const LOCAL_ORIGIN = /^(?:http|ws):\/\/(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])(?::\d+)?(?=\/|$)/i;
@@ -40,8 +40,9 @@ export class ProxyBypass {
   #create(url: URL): HttpClient | null {
     try {
       if (mayUseProxy(url) === false) return null;
+      const { host: hostname, port } = addressOf(url);
       // The runtime has no option for "no proxy". This one overrides the environment.
-      const proxy = { transport: "tcp", ...addressOf(url) };
+      const proxy = { transport: "tcp", hostname, port };
       return deno().createHttpClient({ ...this.#options, proxy });
     } catch {
       // Older releases and some hosts of Deno lack these functions or this transport.
@@ -73,8 +74,8 @@ export function proxyFor(
   const variable = [name, name.toLowerCase(), "ALL_PROXY", "all_proxy"].find((each) => read(each));
   if (variable === undefined) return null;
   const entries = (read("NO_PROXY") || read("no_proxy") || "").split(",");
-  const { hostname } = addressOf(url);
-  return { variable, isBypassed: entries.some((entry) => covers(entry.trim(), hostname)) };
+  const { host } = addressOf(url);
+  return { variable, isBypassed: entries.some((entry) => covers(entry.trim(), host)) };
 }
 
 /** Whether an entry of `NO_PROXY` covers a host: as a star, a domain, an address or a range of IPv4. */

@@ -1,13 +1,14 @@
 // Node offers a `fetch` that sends each request once, modules for certificates and HTTP/2, and TCP for the
 // client's own WebSocket. The global `WebSocket` serves where a dispatcher or a mock must get the connection.
 
+import { addressOf } from "@raftkv/core/api/address/internal";
 import { type Lookups, unanswered } from "../connection/lookups.ts";
 import type { OpenSocket } from "../connection/socket.ts";
 import { keeper } from "./idle_sockets.ts";
 import { builtIn } from "./node_api.ts";
 import { httpsFetch } from "./node_fetch.ts";
 import { ownLookups } from "./node_lookups.ts";
-import { addressOf, type Dial, type Network } from "./offers.ts";
+import type { Dial, Network } from "./offers.ts";
 import { failingSocket, TcpWebSocket } from "./tcp_web_socket.ts";
 import type { TlsOptions } from "./tls_options.ts";
 import { GLOBAL_FETCH, isClassMocked } from "./web.ts";
@@ -46,7 +47,7 @@ function socketsOf(tls: TlsOptions | undefined): OpenSocket {
 /** Returns a dial that checks a certificate as `node:https` does. */
 function dialOf(tls: TlsOptions): Dial {
   return (url, signal) => {
-    const { hostname: host, port } = addressOf(url);
+    const { host, port } = addressOf(url);
     const net = builtIn("node:net");
     const options = { host, port, lookup: ownLookups.lookup };
     const name = net.isIP(host) === 0 ? { servername: host } : {};

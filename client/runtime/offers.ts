@@ -31,11 +31,3 @@ export interface TcpConnection {
 
 /** Connects to the host of a `ws` or `wss` URL. The signal ends the dial, and later the connection. */
 export type Dial = (url: URL, signal: AbortSignal) => TcpConnection | Promise<TcpConnection>;
-
-/** Returns the host of a URL without brackets, and its port. */
-export function addressOf({ hostname, port, protocol }: URL): { hostname: string; port: number } {
-  return {
-    hostname: hostname.replace(/[[\]]/g, ""),
-    port: Number(port || (protocol === "wss:" || protocol === "https:" ? 443 : 80)),
-  };
-}

@@ -1,6 +1,7 @@
 // The ports and connections of this machine.
 
-import { addressOf, dialWsWith, hasTls, systemLookups } from "@raftkv/transport/internal";
+import { addressOf } from "@raftkv/core/api/address/internal";
+import { dialWsWith, hasTls, systemLookups } from "@raftkv/transport/internal";
 import { type IncomingConnection, type Network, type PortAddress, PortTakenError } from "./host.ts";
 import { fetchPlain } from "./system_plain_fetch.ts";
 import { directWay } from "./system_proxy_bypass.ts";
@@ -26,7 +27,7 @@ export const systemNetwork: Network = {
     }
     using way = directWay(url, certificates ?? undefined);
     const send = () => fetch(url, { ...init, ...way });
-    const response = await systemLookups.accompany(addressOf(url), init.signal, send);
+    const response = await systemLookups.accompany(addressOf(new URL(url)), init.signal, send);
     // The body must arrive before its client is closed.
     return response.body === null ? response : new Response(await response.bytes(), response);
   },

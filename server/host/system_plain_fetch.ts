@@ -3,7 +3,8 @@
 
 import { type IncomingMessage, request } from "node:http";
 import { arrayBuffer } from "node:stream/consumers";
-import { addressOf, connectTcp } from "@raftkv/transport/internal";
+import { addressOf } from "@raftkv/core/api/address/internal";
+import { connectTcp } from "@raftkv/transport/internal";
 import type { OutgoingRequest } from "./host.ts";
 
 const BROKEN_OFF = "The connection has closed before the end of a response";
@@ -17,7 +18,7 @@ export async function fetchPlain(
   url: string,
   { body, ...options }: OutgoingRequest,
 ): Promise<Response> {
-  const socket = await connectTcp(addressOf(url), options.signal);
+  const socket = await connectTcp(addressOf(new URL(url)), options.signal);
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const outgoing = request(url, { ...options, createConnection: () => socket }, resolve);

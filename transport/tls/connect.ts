@@ -5,8 +5,9 @@ import { once } from "node:events";
 import { isIP } from "node:net";
 import { Duplex } from "node:stream";
 import { connect, type ConnectionOptions, type TLSSocket } from "node:tls";
+import { addressOf } from "@raftkv/core/api/address/internal";
 import { type Address, systemLookups } from "../lookup.ts";
-import { addressOf, connectTcp } from "../tcp.ts";
+import { connectTcp } from "../tcp.ts";
 import { hostOf } from "./names.ts";
 import { peerChainOf } from "./peer_chain.ts";
 import { loadSignatures } from "./signature.ts";
@@ -35,7 +36,7 @@ export interface ConnectTlsOptions {
  */
 export async function connectTls(url: string, options: ConnectTlsOptions): Promise<Duplex> {
   const { ca, cert, key, protocol, signal } = options;
-  const address = addressOf(url);
+  const address = addressOf(new URL(url));
   if (ca === undefined) {
     await awaitGreeting(address, signal);
     return await systemLookups.accompany(address, signal, () => connectByRuntime(address, options));

@@ -8,13 +8,8 @@ import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node
 import { unescape } from "node:querystring";
 import type { Duplex } from "node:stream";
 import { concatBytes } from "@raftkv/core/bytes";
-import {
-  addressOf,
-  connectTcp,
-  connectTls,
-  hasTls,
-  UnansweredLookupError,
-} from "@raftkv/transport/internal";
+import { addressOf } from "@raftkv/core/api/address/internal";
+import { connectTcp, connectTls, hasTls, UnansweredLookupError } from "@raftkv/transport/internal";
 import { PREFIX_BYTES } from "../../listener/grpc.ts";
 import { typeOf } from "./message_type.ts";
 import type { Decoded, Encodable } from "./messages.ts";
@@ -205,7 +200,7 @@ export class EtcdClient implements Disposable {
     const timeout = AbortSignal.timeout(timeoutMs);
     const signal = AbortSignal.any([ended, timeout, this.#disposed.signal]);
     try {
-      if (!hasTls(this.url)) return await connectTcp(addressOf(this.url), signal);
+      if (!hasTls(this.url)) return await connectTcp(addressOf(new URL(this.url)), signal);
       return await connectTls(this.url, { ...tls, protocol: "h2", signal });
     } catch (error) {
       ended.throwIfAborted();
