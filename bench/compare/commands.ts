@@ -22,7 +22,7 @@ export async function* commandRows({ starts, scale, onStep }: Field): AsyncGener
   // The first run fills the caches.
   for (let run = 0; run <= RUNS * scale.rounds; run++) {
     for (const system of inTurn(systems, run)) {
-      const seconds = await system.command?.(["get", keyOf(1)]);
+      const seconds = await system.command(["get", keyOf(1)]);
       if (run > 0 && seconds !== undefined) gets.add(system.name, 1_000 * seconds);
     }
   }

@@ -74,7 +74,7 @@ const CROWDS: readonly LoadMeasurement[] = [
 ];
 
 const EVENTS: readonly EventMeasurement[] = [
-  { work: "New connections with one get each", unit: "1/s", measure: (each) => each.connect?.() },
+  { work: "New connections with one get each", unit: "1/s", measure: (each) => each.connect() },
   {
     work: "One put to the last of 10,000 watches",
     unit: "ms",

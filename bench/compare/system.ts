@@ -37,11 +37,11 @@ export interface System extends AsyncDisposable {
   /** Loads the leader. */
   load(load: Load): Promise<LoadResult>;
   /** Returns how many new connections the leader serves in a second. */
-  connect?(): Promise<number>;
+  connect(): Promise<number>;
   /** Returns the milliseconds from a write until the last of so many watches has it. */
   notify?(watches: number): Promise<number>;
   /** Runs its command line against the leader, and returns the seconds; undefined if that is not installed. */
-  command?(args: readonly string[]): Promise<number> | undefined;
+  command(args: readonly string[]): Promise<number> | undefined;
   /** Drops all but the last revisions; absent if the system does so by itself or keeps none. */
   compact?(revisionsKept: number): Promise<void>;
 }

@@ -31,6 +31,8 @@ export function fakeSystem(nodes: readonly SystemNode[], compact?: System["compa
     nodes,
     leader: () => Promise.resolve(nodes[0] as SystemNode),
     load: () => Promise.resolve({ rate: 1, p50Ms: 1, p99Ms: 1, generatorCores: 1 }),
+    connect: () => Promise.resolve(1),
+    command: () => undefined,
     ...compact === undefined ? {} : { compact },
     [Symbol.asyncDispose]: () => Promise.resolve(),
   };
