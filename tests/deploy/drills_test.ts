@@ -5,10 +5,13 @@ import { BEFORE_RELEASE, needs } from "../support/needs.ts";
 import { prepareInstallation } from "./installation.ts";
 import { NETWORK_NAMESPACES, runScenario } from "./namespaces.ts";
 
-needs(NETWORK_NAMESPACES).test(
-  "a cluster that has lost all volumes is restored by the manual's lines",
-  () => runDrills("allVolumes"),
-);
+// The gate has time for one drill. A run of all of them includes it.
+if (BEFORE_RELEASE.whyMissing !== null) {
+  needs(NETWORK_NAMESPACES).test(
+    "a cluster that has lost all volumes is restored by the manual's lines",
+    () => runDrills("allVolumes"),
+  );
+}
 
 needs(NETWORK_NAMESPACES, BEFORE_RELEASE).test(
   "each drill succeeds by the manual's lines, under load",
