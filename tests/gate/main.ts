@@ -11,7 +11,7 @@ import { SUBTASKS } from "../../tools/task/subtasks.ts";
 import type { Tree } from "../../tools/tidy/tree.ts";
 import { oldTestJobs } from "../compat/old_tests/jobs.ts";
 import { unlessCoveredBy } from "../compat/old_tests/plan.ts";
-import { unpackLastReleases, whyNoReleases } from "../compat/old_tests/releases.ts";
+import { unpackNewestRelease, whyNoReleases } from "../compat/old_tests/releases.ts";
 import { readCheckout } from "../compat/old_tests/workspace.ts";
 
 const WORDS = ["test", "ok", "test:system", "test:endurance", "--require-installed", "--measure"];
@@ -75,7 +75,7 @@ function jobsOfLastRelease(): Job[] {
     return [];
   }
   const plan = unlessCoveredBy(product.tree);
-  const release = unpackLastReleases(scratch.path).at(-1)!;
+  const release = unpackNewestRelease(scratch.path);
   const { typeCheck, tests } = oldTestJobs(release, { product, plan });
   return [typeCheck, ...tests];
 }

@@ -8,7 +8,7 @@ import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts
 import { BEFORE_RELEASE, needs } from "../../support/needs.ts";
 import { historyOf } from "../release.ts";
 import { oldTestJobs } from "./jobs.ts";
-import { LAST_RELEASES, unpackLastReleases } from "./releases.ts";
+import { LAST_RELEASES, unpackLastReleases, unpackNewestRelease } from "./releases.ts";
 import { borrowedModulesOf, comesFromRelease, selectTests } from "./selection.ts";
 import { readCheckout } from "./workspace.ts";
 
@@ -16,15 +16,17 @@ const { test } = needs(...LAST_RELEASES.map(historyOf));
 
 test("the rule selects as many files as when the release was recorded", () => {
   using directory = new TemporaryDirectory();
-  const counts = unpackLastReleases(directory.path).map((
-    { commit, tests },
-  ) => [commit, tests.length]);
+  const releases = unpackLastReleases(directory.path);
+  const counts = releases.map(({ commit, tests }) => [commit, tests.length]);
   assertEquals(counts, [["7b6b5809", 248], ["92b887b7", 251]]);
+  const { tree, tests } = releases.at(-1)!;
+  const alone = selectTests(tree, new Set(borrowedModulesOf(tree)));
+  assertEquals(alone, tests, "the gate, which unpacks only the newest release, selects the same");
 });
 
 test("old tests judge the product that they are given", async (t) => {
   using directory = new TemporaryDirectory();
-  const last = unpackLastReleases(directory.path).at(-1)!;
+  const last = unpackNewestRelease(directory.path);
   // The examples would bring all packages into the type check.
   const tree = new Map([...last.tree].filter(([path]) => !path.startsWith("examples/")));
   const product = readCheckout(CHECKOUT);

@@ -29,17 +29,26 @@ export function whyNoReleases(): string | null {
  * @throws {Error} if `DIFFERENCES` names a file that is not selected
  */
 export function unpackLastReleases(directory: string): Release[] {
-  const checkouts = LAST_RELEASES.map((commit) => {
+  const releases = unpack(LAST_RELEASES, directory);
+  checkListedFiles(DIFFERENCES, releases);
+  return releases;
+}
+
+/** Unpacks only the newest release into a folder of `directory`. */
+export function unpackNewestRelease(directory: string): Release {
+  return unpack(LAST_RELEASES.slice(-1), directory)[0]!;
+}
+
+function unpack(commits: readonly string[], directory: string): Release[] {
+  const checkouts = commits.map((commit) => {
     unpackRelease(commit, `${directory}/${commit}`);
     // Some old tests unpack still older releases.
     shareHistory(workspaceOf(`${directory}/${commit}`));
     return { commit, ...readCheckout(`${directory}/${commit}`) };
   });
   const borrowed = new Set(checkouts.flatMap(({ tree }) => borrowedModulesOf(tree)));
-  const releases = checkouts
+  return checkouts
     .map((each) => ({ ...each, borrowed, tests: selectTests(each.tree, borrowed) }));
-  checkListedFiles(DIFFERENCES, releases);
-  return releases;
 }
 
 /** Throws if a difference names a file that the selected tests of the releases do not have. */
