@@ -1,4 +1,4 @@
-import { assertArrayIncludes, assertEquals, assertStringIncludes } from "@std/assert";
+import { assertArrayIncludes, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { checkJobs, testJobs } from "../gate/jobs.ts";
 import { causeOf, countOf } from "../gate/report.ts";
 import { Runner } from "../gate/runner.ts";
@@ -148,6 +148,14 @@ Deno.test("deno test -P skips the system tests, and the task test:only runs them
   const file = "tests/tools/sample_tests.ts";
   assertEquals(countOf(await denoByHand("test", "-P", "--no-check", file), false).passed, 2);
   assertEquals(countOf(await denoByHand("task", "test:only", file), false).passed, 3);
+});
+
+Deno.test("a heavy test that fails is reported at its own file and line", async () => {
+  using files = new TemporaryDirectory();
+  const source = `import { heavy } from "${import.meta.resolve("../support/heavy.ts")}";
+    heavy.test("fails", () => Promise.reject("wrong"));`;
+  const output = await denoByHand("test", "-A", "--no-check", files.write("own_test.js", source));
+  assertMatch(output, /^fails => .*own_test\.js:2:/m);
 });
 
 Deno.test("deno test -P has Deno KV, and runs long tests and Deno's faults only by name", async () => {
