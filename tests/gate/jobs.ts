@@ -3,6 +3,7 @@
 import { SUBTASKS } from "../../tools/task/subtasks.ts";
 import type { Tree } from "../../tools/tidy/tree.ts";
 import { SKIP_HEAVY_TESTS } from "../support/heavy.ts";
+import { batchesOf } from "./batches.ts";
 import { SKIP_SYSTEM_TESTS, SYSTEM_TAG } from "./report.ts";
 
 /** One run of `deno`. */
@@ -22,24 +23,10 @@ export interface Selection {
   readonly system: boolean;
 }
 
-/** The test files of one job. */
-export interface Batch {
-  readonly name: string;
-  readonly files: readonly string[];
-}
-
 /** The flags of `deno test` in each job. Permissions and unstable features come from deno.json. */
 const TEST_FLAGS = ["-P", "--quiet", "--no-check"];
 
 const LOADER = new URL("./load_tests.ts", import.meta.url).href;
-
-/** The files of a job share their modules, which take longer to load than most tests to run. */
-const FILES_PER_JOB = 20;
-/** Without the heavy tests, loading takes an even larger share. */
-const FILES_PER_QUICK_JOB = 40;
-
-/** A test file that imports this module declares system tests. */
-const NEEDS = '/support/needs.ts"';
 
 /** The checks of `test:system`: each of them checks most types once more. */
 const SLOW_CHECKS = ["snippets", "packages"];
@@ -58,8 +45,9 @@ export function testJobs(tree: Tree, { test, ok, system }: Selection): Job[] {
   );
   const filter = test || ok ? [] : ["--filter", SYSTEM_TAG];
   const isQuick = !ok && !system;
-  const filesPerJob = ok ? FILES_PER_JOB : FILES_PER_QUICK_JOB;
-  return batchesOf(selected, { system, filesPerJob }).map(({ name, files }) => ({
+  // The fewer tests of a file run, the larger is the share of loading.
+  const partsPerJob = ok ? 1 : test ? 2 : 4;
+  return batchesOf(selected, { system, partsPerJob }).map(({ name, files }) => ({
     name,
     args: ["test", ...TEST_FLAGS, ...filter, LOADER],
     env: {
@@ -68,28 +56,4 @@ export function testJobs(tree: Tree, { test, ok, system }: Selection): Job[] {
       [SKIP_SYSTEM_TESTS]: system ? "0" : "1",
     },
   }));
-}
-
-/**
- * Divides test files by their folders below `tests/`, and large folders into equal parts. If system
- * tests run, each file that declares some is a job of its own, and so has a time of its own.
- */
-export function batchesOf(
-  tree: Tree,
-  { system, filesPerJob = FILES_PER_JOB }: {
-    readonly system: boolean;
-    readonly filesPerJob?: number;
-  },
-): Batch[] {
-  const groups = Map.groupBy(
-    [...tree.keys()].sort(),
-    (path) => system && tree.get(path)!.includes(NEEDS) ? path : path.split("/", 2).join("/"),
-  );
-  return [...groups].flatMap(([name, all]) => {
-    const parts = Map.groupBy(all, (_, index) => index % Math.ceil(all.length / filesPerJob));
-    return Array.from(parts, ([index, files]) => ({
-      name: parts.size === 1 ? name : `${name} (${index + 1} of ${parts.size})`,
-      files,
-    }));
-  });
 }

@@ -78,6 +78,16 @@ Deno.test("each test file is in one job, and each check in one task", () => {
   );
 });
 
+Deno.test("a new test file moves no other to another job", () => {
+  const files = Array.from({ length: 90 }, (_, n) => `tests/server/${n}_test.ts`);
+  for (const selection of [TEST, OK, SYSTEM]) {
+    const placesOf = (paths: readonly string[]) =>
+      testJobs(new Map(paths.map((path) => [path, ""])), selection)
+        .flatMap(({ name, env }) => env!.TEST_FILES!.split(",").map((path) => `${name}: ${path}`));
+    for (const added of [1, 50]) assertArrayIncludes(placesOf(files), placesOf(files.slice(added)));
+  }
+});
+
 Deno.test("the task test leaves out the static checks", () => {
   assertEquals(checkJobs(TEST), []);
 });

@@ -1,7 +1,8 @@
 // The jobs that run the tests of a release against a product, and check their types.
 
 import { fileURLToPath } from "node:url";
-import { batchesOf, type Job } from "../../gate/jobs.ts";
+import { batchesOf } from "../../gate/batches.ts";
+import type { Job } from "../../gate/jobs.ts";
 import { SKIP_SYSTEM_TESTS } from "../../gate/report.ts";
 import { differencesIn, typeErrorsIn } from "./differences.ts";
 import { pathIn } from "./moves.ts";
@@ -12,6 +13,9 @@ import { type Checkout, workspaceOf, writeWorkspace } from "./workspace.ts";
 
 /** The product may be an earlier commit, whose deno.json grants tests nothing. */
 const TEST_FLAGS = ["-Aq", "--unstable-kv", "--no-check"];
+
+/** Only some of a folder's files are selected. */
+const PARTS_PER_JOB = 3;
 
 const LOADER = fileURLToPath(new URL("./load_tests.ts", import.meta.url));
 const TYPE_CHECK = fileURLToPath(new URL("./check_types.ts", import.meta.url));
@@ -51,7 +55,7 @@ function testJobsOf(
 ): Job[] {
   const command = `deno task test:releases --release ${commit}${system ? "" : " --quick"}`;
   const selected = new Map(tests.map(({ path }) => [path, tree.get(path)!]));
-  return batchesOf(selected, { system }).map(({ name, files }) => ({
+  return batchesOf(selected, { system, partsPerJob: PARTS_PER_JOB }).map(({ name, files }) => ({
     name: `${commit}${system ? "" : " quick"} ${name}`,
     args: ["test", ...TEST_FLAGS, "--config=deno.json", LOADER],
     env: {
