@@ -32,6 +32,7 @@ interface Https {
 
 /** The body of a response. */
 export interface Body extends AsyncIterable<Uint8Array> {
+  resume(): void;
   destroy(): void;
 }
 

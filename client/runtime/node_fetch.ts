@@ -16,10 +16,7 @@ export function httpsFetch(tls: TlsOptions): FetchPool {
         .on("error", (cause) => reject(new TypeError("Cannot send the request", { cause })))
         .end(body)
     );
-    return new Response(bodyOf(incoming), {
-      status: incoming.statusCode,
-      headers: incoming.headers,
-    });
+    return responseOf(incoming, { status: incoming.statusCode, headers: incoming.headers });
   };
   return { fetch, close: () => agent.destroy() };
 }
@@ -47,12 +44,20 @@ export function http2Fetch(tls: TlsOptions): FetchPool {
         fail,
       );
       stream.on("response", ({ ":status": status, ...fields }) => {
-        resolve(
-          new Response(bodyOf(stream), { status: Number(status), headers: Object.entries(fields) }),
-        );
+        resolve(responseOf(stream, { status: Number(status), headers: Object.entries(fields) }));
       }).end(body);
     });
   return { fetch, close: () => sessions.forEach((session) => session.destroy()) };
+}
+
+/** The statuses for which the constructor of `Response` refuses a body. */
+const NULL_BODY_STATUSES: readonly number[] = [204, 205, 304];
+
+function responseOf(incoming: Body, head: ResponseInit & { readonly status: number }): Response {
+  if (!NULL_BODY_STATUSES.includes(head.status)) return new Response(bodyOf(incoming), head);
+  // Node reuses a connection only after the end of its response has been read.
+  incoming.resume();
+  return new Response(null, head);
 }
 
 function bodyOf(incoming: Body): ReadableStream<Uint8Array> {
