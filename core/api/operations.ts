@@ -19,10 +19,16 @@
 //    codes beyond those of common fields. `call` returns a `readCall`, `writeCall` or `txnCall`.
 // 3. In client/client.ts, declare the method in `ConnectedClient` with an example, and add it to
 //    `plainMethods`. Leave `Client` and `Kv` as they are, since users implement those interfaces.
-// 4. Add its most expensive request to bench/isolation/cases.ts. In tests/server/, add values of
+// 4. If programs use it on their keys, add it to `Namespace` there, and translate its keys in
+//    client/namespace/view.ts. Otherwise list it in tests/client/contract/completeness_test.ts.
+// 5. Test what it does by a case in tests/client/contract/client_cases.ts: in `PROGRAM_CASES` if
+//    namespaces have it. A case that needs a cluster or a token goes into operator_cases.ts.
+// 6. Add its most expensive request to bench/isolation/cases.ts. In tests/server/, add values of
 //    required fields to sample_requests.ts, invalid values to model/faults.ts, and a write to
 //    operations/idempotency_test.ts. model/api_model_test.ts must provoke each of its `failures`.
-// 5. Test what it does in tests/client/operations_test.ts, and run `deno task build reference`.
+// 7. Run `deno task build reference`, and then `deno task ok`, which names what is missing.
+//
+// The command line needs no change. If operators need the operation there, see cli/commands.ts.
 //
 // A write that no transaction can express also needs a command: see
 // core/kv/commands/command_table.ts.

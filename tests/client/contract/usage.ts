@@ -49,7 +49,8 @@ function isBuiltIn(value: object): boolean {
   return Array.isArray(value) || Symbol.toStringTag in value;
 }
 
-function membersOf(value: object): Map<PropertyKey, PropertyDescriptor> {
+/** Returns the members of an object and of its classes. */
+export function membersOf(value: object): Map<PropertyKey, PropertyDescriptor> {
   const members = new Map<PropertyKey, PropertyDescriptor>();
   for (let at = value; at !== null && at !== Object.prototype; at = Object.getPrototypeOf(at)) {
     for (const key of Reflect.ownKeys(at)) {

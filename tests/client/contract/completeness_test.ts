@@ -1,0 +1,89 @@
+// Names what a new operation still lacks in the client. These tests start no node: they find a method's
+// case by its call in the source, and the system tests check that the call runs.
+
+import { assertEquals } from "@std/assert";
+import { connect, type ConnectedClient } from "@raftkv/client";
+import { OPERATION_NAMES } from "@raftkv/core/api";
+import { CASES } from "./cases.ts";
+import { CLIENT_CASES, PROGRAM_CASES } from "./client_cases.ts";
+import { OPERATOR_CASES } from "./operator_cases.ts";
+import { membersOf } from "./usage.ts";
+
+/** The operations that have no method of their own name. */
+const WITHOUT_METHOD: readonly string[] = [
+  // Other methods send these.
+  ...["range", "openSession", "snapshot", "node", "comparison", "configureAuth", "webSocket"],
+  ...["leaseGrant", "leaseKeepAlive", "leaseRevoke", "leaseTimeToLive"],
+  // These serve probes and Deno KV.
+  ...["livez", "readyz", "kvConnect", "snapshotRead", "atomicWrite", "dryRun", "watchKeys"],
+];
+
+/** The methods that the view of a namespace leaves out. */
+const OUTSIDE_NAMESPACES: readonly string[] = [
+  // These browse or repair the store.
+  ...["listKeys", "folder", "sizes", "search", "history", "changes", "diff", "revisionAt"],
+  ...["planRollback", "applyRollback", "compact", "raiseRevision", "leases"],
+  // These operate the cluster.
+  ...["members", "describeNode", "samples", "clients", "status", "leader", "health", "metrics"],
+  ...["backup", "auditLog", "takeSnapshot", "changeMembers", "moveLeader"],
+  // These concern the client itself.
+  ...["namespace", "close"],
+];
+
+function unusedClient(): ConnectedClient {
+  return connect({ endpoints: ["http://n1.test"], fetch: () => Promise.reject(new TypeError()) });
+}
+
+function methodsOf(object: object): string[] {
+  return [...membersOf(object)]
+    .flatMap(([key, { value }]) =>
+      typeof key === "string" && typeof value === "function" ? key : []
+    );
+}
+
+/** Returns the methods that none of the cases calls. */
+function uncalled(
+  methods: readonly string[],
+  cases: readonly { readonly run: unknown }[],
+): string[] {
+  const source = cases.map(({ run }) => String(run)).join();
+  return methods.filter((name) => !source.includes(`.${name}(`));
+}
+
+Deno.test("each operation has a method of the client", async () => {
+  await using kv = unusedClient();
+  assertEquals(
+    OPERATION_NAMES.filter((name) => !(name in kv || name in kv.auth)).sort(),
+    WITHOUT_METHOD.toSorted(),
+    "Add the method to client/client.ts, or list it in WITHOUT_METHOD",
+  );
+});
+
+Deno.test("each method of the client is in the view of a namespace, or is left out on purpose", async () => {
+  await using kv = unusedClient();
+  const view = kv.namespace("shop");
+  assertEquals(
+    methodsOf(kv).filter((name) => !(name in view)).sort(),
+    OUTSIDE_NAMESPACES.toSorted(),
+    "Add the method to Namespace and client/namespace/view.ts, or list it in OUTSIDE_NAMESPACES",
+  );
+});
+
+Deno.test("each method of the client has a case in the contract", async () => {
+  await using kv = unusedClient();
+  assertEquals(
+    uncalled([kv, kv.auth].flatMap(methodsOf), [...CASES, ...CLIENT_CASES, ...OPERATOR_CASES]),
+    [],
+    "Add a case to tests/client/contract/client_cases.ts, or to operator_cases.ts",
+  );
+});
+
+Deno.test("each method of a view has a case that runs in a namespace", async () => {
+  await using kv = unusedClient();
+  assertEquals(
+    uncalled(methodsOf(kv.namespace("shop")), [...CASES, ...PROGRAM_CASES]),
+    // The case that runs the others in a namespace calls it at its end.
+    ["deletePrefix"],
+    "Add a case to PROGRAM_CASES in tests/client/contract/client_cases.ts",
+  );
+});
