@@ -25,8 +25,9 @@
 //    namespaces have it. A case that needs a cluster or a token goes into operator_cases.ts.
 // 6. Add its most expensive request to bench/isolation/cases.ts. In tests/server/, add values of
 //    required fields to sample_requests.ts, invalid values to model/faults.ts, and a write to
-//    operations/idempotency_test.ts. model/api_model_test.ts must provoke each of its `failures`.
-// 7. Run `deno task build reference`, and then `deno task ok`, which names what is missing.
+//    operations/idempotency_test.ts. model/api_model_test.ts must provoke each of its `failures`:
+//    that test is slow, so run it with `deno task test:only`.
+// 7. Run `deno task build reference`, and then `deno task ok`, which names what else is missing.
 //
 // The command line needs no change. If operators need the operation there, see cli/commands.ts.
 //
