@@ -62,14 +62,14 @@ async function whileRunning(line: readonly string[], work: () => Promise<void>):
   assertEquals((await cluster.ended).code, 0, cluster.stderr);
 }
 
-/** Runs the block that begins with curl, and compares its output with the next block. */
+/** Runs the block with curl, and compares its output with the next block. */
 async function followReadme(ports: readonly number[]): Promise<void> {
   // A container is healthy before its cluster has a leader.
   for (const port of ports) {
     await until(`port ${port}`, () => shell(`curl -fsS http://localhost:${port}/readyz`, ports));
   }
   const blocks = readBlocks("README.md");
-  const at = blocks.findIndex((block) => block.startsWith("curl "));
+  const at = blocks.findIndex((block) => /^curl /m.test(block));
   if (at < 0) throw new Error("Cannot find the lines with curl in README.md");
   const outputs: string[] = [];
   for (const line of blocks[at]!.split("\n")) {

@@ -46,7 +46,6 @@ const PRELOAD = { file: "tests/docs/outside_steps.ts", says: " --preload " };
 
 /** The blocks that another file runs, each with a text in that file that proves it. */
 const ELSEWHERE: readonly (Commands & { readonly by: { file: string; says: string } })[] = [
-  { document: "README.md", has: " --preload ", by: PRELOAD },
   {
     document: "docs/guides/client.md",
     has: "app.token",

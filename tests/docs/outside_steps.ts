@@ -58,9 +58,7 @@ export async function useWithDeno(
     await t.step(snippet.place, () => runSnippet(snippet, { ...site, command: DENO_RUN }));
   }
   for (const example of EXAMPLES) await t.step(example.path, () => runExample(example, site));
-  for (const document of ["README.md", "docs/guides/deno-kv.md"]) {
-    await t.step(`the preload of ${document} gives queues`, () => runPreloaded(document, site));
-  }
+  await t.step("the preload gives queues", () => runPreloaded("docs/guides/deno-kv.md", site));
   await t.step("deno test passes, with the preload of the guide", () => runTest(site, flags));
   await needs(LINUX).step(t, "deno compile takes an embedded node", async () => {
     // Any executable replaces the runtime that Deno would download, so the result cannot run.

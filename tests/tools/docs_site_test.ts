@@ -39,6 +39,13 @@ Deno.test("the README lists some pages in their order, and then the index", () =
   assertEquals(listed.at(-1), "docs/README.md");
 });
 
+Deno.test("the README links to the top folder of each package", () => {
+  const { workspace }: { workspace: string[] } = JSON.parse(read("deno.json"));
+  for (const path of workspace) {
+    assertStringIncludes(read("README.md"), `](${join(path).split("/")[0]})`);
+  }
+});
+
 Deno.test("only the page on upgrading links to earlier builds", () => {
   const linking = ["README.md", ...PAGES]
     .filter((path) => linkedFrom(path).includes("docs/earlier-builds.md"));
