@@ -62,7 +62,7 @@ export interface ClusterMethods {
   changeMembers(change: MembersBody, options?: RequestOptions): Promise<MembersAnswer>;
 
   /**
-   * Transfers the leadership to a voter; if none is given, to the one with the most of the log.
+   * Transfers the leadership to a voter; if none is given, to the nearest one that keeps up.
    * Resolves to the new leader. Retries like {@linkcode ClusterMethods.changeMembers}.
    *
    * @example

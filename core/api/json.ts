@@ -238,7 +238,7 @@ export interface MembersBody extends TypeOf<typeof OPERATIONS.changeMembers.body
 
 /** Body of `POST /cluster/leader`. */
 export interface MoveLeaderBody extends TypeOf<typeof OPERATIONS.moveLeader.body> {
-  /** The id of the next leader; if not given, the voter with the most of the log. */
+  /** The id of the next leader; if not given, the nearest voter that keeps up. */
   readonly member?: string;
 }
 

@@ -113,7 +113,7 @@ export const CLUSTER_OPERATIONS = {
     permission: "members",
     query: "Timed",
     body: {
-      /** The id of the next leader; if not given, the voter with the most of the log. */
+      /** The id of the next leader; if not given, the nearest voter that keeps up. */
       member: "string?",
     },
     response: "Leader",
