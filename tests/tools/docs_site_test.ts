@@ -52,6 +52,11 @@ Deno.test("only the page on upgrading links to earlier builds", () => {
   assertEquals(linking, ["docs/upgrading.md"]);
 });
 
+Deno.test("only the security policy and the page on earlier builds name commits", () => {
+  const naming = ["README.md", ...PAGES].filter((path) => /`[\da-f]{7,8}`/.test(read(path)));
+  assertEquals(naming, ["SECURITY.md", "docs/earlier-builds.md"]);
+});
+
 Deno.test("the site has the help of every command", async () => {
   const page = await cliPage();
   for (const { path } of walk(await loadCommands())) {
