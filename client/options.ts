@@ -120,7 +120,10 @@ export const PAGE_SIZE_MAX = 1_000;
 export interface ListOptions extends ReadOptions, Selection {
   /** The greatest number of entries; no limit if not given. */
   readonly maxItems?: number;
-  /** The number of entries in a request, from 1 to 1,000; the server's choice if not given. */
+  /**
+   * The number of entries in a request, from 1 to 1,000; the server's choice if not given. `list`
+   * then enlarges its pages on a fast link, and asks again for a small one if a large one times out.
+   */
   readonly pageSize?: number;
   /**
    * The same as `pageSize`.

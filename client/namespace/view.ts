@@ -48,7 +48,7 @@ export function viewOf(context: ViewContext, name: string): Namespace {
     lease: (options) => kv.lease(options),
     adoptLease: (id, options) => kv.adoptLease(id, options),
     update: (key, change, options = {}) => updater.update(key, change, options),
-    list: (options = {}) => entriesOf(requests.listPage, options),
+    list: (options = {}) => entriesOf({ listPage: requests.listPage, timing: watching }, options),
     watch: (options = {}) => watch(watching, options, (asked) => requester.holdWrites(asked)),
     mirror: (prefix, options) => Mirror.open(watching, { ...options, prefix }),
     register: (key, value, options) =>

@@ -4,22 +4,25 @@ import type { Kv } from "../kv.ts";
 import { type ListOptions, PAGE_SIZE_MAX, type ReadOptions } from "../options.ts";
 import { type Selection, selectionFields } from "../txn/selection.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
+import { growingPages, type PageTiming } from "./growing_pages.ts";
 import type { WatchOptions } from "./watch_event.ts";
 import type { ListedState } from "./watcher.ts";
 
 /** Iterates over entries up to the wanted number. */
 export async function* entriesOf<T>(
-  listPage: Kv["listPage"],
+  { listPage, timing }: { readonly listPage: Kv["listPage"]; readonly timing: PageTiming },
   options: ListOptions,
 ): AsyncGenerator<StoredEntry<T>, void, undefined> {
   const { maxItems = Infinity, limit, pageSize = limit } = options;
   if (Number.isNaN(Number(maxItems))) throw new RangeError(`Cannot list: maxItems is ${maxItems}`);
+  const growingPage = growingPages(listPage, timing);
   let left = maxItems;
   let position: { readonly cursor?: string } = {};
   while (left > 0) {
     const most = Math.min(left, pageSize ?? (left === Infinity ? Infinity : PAGE_SIZE_MAX));
-    const size = most === Infinity ? {} : { limit: most };
-    const { items, cursor } = await listPage({ ...options, ...position, ...size });
+    const { items, cursor } = most === Infinity
+      ? await growingPage({ ...options, ...position })
+      : await listPage({ ...options, ...position, limit: most });
     yield* items as readonly StoredEntry<T>[];
     if (cursor === null) return;
     left -= items.length;

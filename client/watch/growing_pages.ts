@@ -1,0 +1,53 @@
+// Chooses the size of a list's pages if the program has not. Large pages save round trips, but may
+// miss the timeout on a slow link.
+
+import type { Kv, ListPage } from "../kv.ts";
+import { orNull } from "../kv_error.ts";
+import { PAGE_SIZE_MAX } from "../options.ts";
+import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "../request_options.ts";
+import type { Timers } from "../time/timers.ts";
+import { rawOf } from "../wire/raw_json.ts";
+
+/** The entries in a page whose size the node chooses. */
+const PAGE_SIZE_DEFAULT = 100;
+/** A node ends a page with the entry that brings it to 1 MiB, and that entry may be as large. */
+const PAGE_BYTES_MAX = 2 * 2 ** 20;
+/** The least length of an entry's JSON, without its key and value. */
+const ENTRY_BYTES_MIN = 64;
+
+/** The clock of a client, and the time limit of its requests. */
+export interface PageTiming {
+  readonly timers: Timers;
+  readonly timeoutMs: number;
+}
+
+/**
+ * Returns a function that reads the pages of one list. It enlarges a page only if the largest one
+ * would take half the timeout at the speed of the last page: the next values may have any size.
+ * It only doubles the entries, because a throttled link lets its first bytes pass at full speed.
+ */
+export function growingPages(listPage: Kv["listPage"], client: PageTiming): Kv["listPage"] {
+  let limit = PAGE_SIZE_DEFAULT;
+  let hasTimedOut = false;
+  return async (options = {}) => {
+    // Nodes and proxies have time limits of their own, however long the program waits.
+    const timeoutMs = Math.min(timeoutMsOf(options, client.timeoutMs), TIMEOUT_MS_DEFAULT);
+    const startMs = client.timers.nowMs();
+    let page: ListPage | null = null;
+    if (limit > PAGE_SIZE_DEFAULT && !hasTimedOut) {
+      page = await orNull("timeout", listPage({ ...options, limit, timeoutMs }));
+      hasTimedOut = page === null;
+    }
+    page ??= await listPage(options);
+    const msPerByte = (client.timers.nowMs() - startMs) / bytesOf(page);
+    const isFast = msPerByte * PAGE_BYTES_MAX <= timeoutMs / 2;
+    limit = isFast ? Math.min(2 * page.items.length, PAGE_SIZE_MAX) : PAGE_SIZE_DEFAULT;
+    return page;
+  };
+}
+
+function bytesOf({ items }: ListPage): number {
+  let bytes = 0;
+  for (const item of items) bytes += ENTRY_BYTES_MIN + item.key.length + rawOf(item).json.length;
+  return bytes;
+}

@@ -1,0 +1,131 @@
+// The pages of a list grow only where that is safe, at real nodes in virtual time.
+
+import { assertEquals, assertRejects } from "@std/assert";
+import { type Kv, KvError, type ListOptions, put } from "@raftkv/client";
+import { TRANSPORTS } from "../../support/client/fake_network.ts";
+import {
+  storeTest,
+  type VirtualProgram,
+  type VirtualStore,
+  withStore,
+} from "../../support/client/virtual_store.ts";
+import { heavy } from "../../support/heavy.ts";
+
+/** At this speed, 100 large values take a fifth of the timeout, and 1,000 take twice the timeout. */
+const SLOW_BITS_PER_SECOND = 400_000;
+const SMALL_THEN_LARGE = [200, ...Array(10).fill(1_000)];
+
+/** Writes 100 values of each length, and returns their keys in order. */
+async function fill(store: VirtualStore, lengths: readonly number[]): Promise<string[]> {
+  const { kv } = store.program();
+  const all: string[] = [];
+  for (const length of lengths) {
+    const keys = Array.from({ length: 100 }, (_, at) => `app/${1_000 + all.length + at}`);
+    await kv.txn().then(...keys.map((key) => put(key, "x".repeat(length)))).commit();
+    all.push(...keys);
+  }
+  return all;
+}
+
+function keysOf(kv: Pick<Kv, "list">, options: ListOptions = {}): Promise<string[]> {
+  return Array.fromAsync(kv.list(options), ({ key }) => key);
+}
+
+/** Records how many entries a program asks for in each page. Undefined leaves that to the node. */
+function recordLimits({ kv }: VirtualProgram): (number | undefined)[] {
+  const limits: (number | undefined)[] = [];
+  const listPage = kv.listPage.bind(kv);
+  kv.listPage = (options) => {
+    limits.push(options?.limit);
+    return listPage(options);
+  };
+  return limits;
+}
+
+storeTest("pages grow after the first, unless the program has chosen a size", async (store) => {
+  const keys = await fill(store, [100, 100, 100]);
+  const program = store.program();
+  const limits = recordLimits(program);
+  assertEquals(await keysOf(program.kv), keys);
+  assertEquals(limits.splice(0), [undefined, 200]);
+  assertEquals(await keysOf(program.kv, { reverse: true }), keys.toReversed());
+  assertEquals(limits.splice(0), [undefined, 200]);
+  assertEquals((await keysOf(program.kv.namespace("app"))).length, keys.length);
+  assertEquals(limits.splice(0), [undefined, 200]);
+  for (const chosen of [{ pageSize: 120 }, { limit: 120 }]) {
+    assertEquals(await keysOf(program.kv, chosen), keys);
+    assertEquals(limits.splice(0), [120, 120, 120]);
+  }
+});
+
+storeTest("the timeout of the client or the list decides whether a link is slow", async (store) => {
+  await fill(store, [100, 100]);
+  const program = store.program({ timeoutMs: 1_000 });
+  const limits = recordLimits(program);
+  store.site.network.throttle(program.process.address, 20_000_000);
+  await keysOf(program.kv);
+  assertEquals(limits.splice(0), [undefined, undefined]);
+  await keysOf(program.kv, { timeoutMs: 10_000 });
+  assertEquals(limits.splice(0), [undefined, 200]);
+  store.site.network.throttle(program.process.address, SLOW_BITS_PER_SECOND);
+  await keysOf(program.kv, { timeoutMs: Infinity });
+  assertEquals(limits.splice(0), [undefined, undefined]);
+});
+
+storeTest("a list fails in an outage, after one large page and one small one", async (store) => {
+  await fill(store, [100, 100]);
+  const program = store.program();
+  const limits = recordLimits(program);
+  const entries = program.kv.list();
+  await entries.next();
+  store.stop();
+  const { code } = await assertRejects(() => Array.fromAsync(entries), KvError);
+  assertEquals([code, limits], ["timeout", [undefined, 200, undefined]]);
+});
+
+for (const transport of TRANSPORTS) {
+  heavy.test(`${transport}: pages stay small on a slow link, even after small values`, () =>
+    withStore(async (store) => {
+      const keys = await fill(store, SMALL_THEN_LARGE);
+      const program = store.program({}, transport);
+      const limits = recordLimits(program);
+      store.site.network.throttle(program.process.address, SLOW_BITS_PER_SECOND);
+      assertEquals(await keysOf(program.kv), keys);
+      assertEquals(limits, SMALL_THEN_LARGE.map(() => undefined));
+    }));
+
+  heavy.test(`${transport}: a list outlasts a link that turns slow as the values turn large`, () =>
+    withStore(async (store) => {
+      const keys = await fill(store, SMALL_THEN_LARGE);
+      const program = store.program({}, transport);
+      await program.kv.count();
+      const limits = recordLimits(program);
+      const entries = program.kv.list();
+      await entries.next();
+      store.site.network.throttle(program.process.address, SLOW_BITS_PER_SECOND);
+      assertEquals(await Array.fromAsync(entries, ({ key }) => key), keys.slice(1));
+      assertEquals(limits.filter(Boolean), [200]);
+    }));
+}
+
+heavy.test("pages double until they are full", () =>
+  withStore(async (store) => {
+    const keys = await fill(store, Array(26).fill(100));
+    const program = store.program();
+    const limits = recordLimits(program);
+    assertEquals(await keysOf(program.kv), keys);
+    assertEquals(limits, [undefined, 200, 400, 800, 1_000, 1_000]);
+  }));
+
+storeTest("after a large page has timed out, small ones go on at its revision", async (store) => {
+  const keys = await fill(store, [100, 100, 100, 100]);
+  const program = store.program();
+  const limits = recordLimits(program);
+  const entries = program.kv.list();
+  await entries.next();
+  await program.kv.delete(keys.at(-1)!);
+  program.intercept = (_, send) =>
+    limits.at(-1) === undefined ? send() : Promise.resolve(new Response(null, { status: 504 }));
+  assertEquals(await Array.fromAsync(entries, ({ key }) => key), keys.slice(1));
+  assertEquals(limits, [undefined, 200, undefined, undefined, undefined]);
+});
