@@ -6,19 +6,19 @@ import { ETCD_PACKAGE } from "../tests/support/harness/large_package.ts";
 import { fromCaller } from "../tools/build_step.ts";
 import { readFlags, usageError } from "../tools/usage_error.ts";
 import { parseInteger } from "../tools/whole_number.ts";
-import { clientRows } from "./clients/rounds.ts";
+import { clientRows, PARTS } from "./clients/rounds.ts";
 import { ETCD } from "./compare/etcd_system.ts";
-import { writeResult } from "./compare/result_file.ts";
-import { CLIENTS } from "./compare/setup.ts";
+import { type Table, writeResult } from "./compare/result_file.ts";
 import { hasMissedAim, tableOf } from "./compare/table.ts";
-import { reportStep, requireProgram, versionOf } from "./compare/task.ts";
+import { chooseParts, reportStep, requireProgram, versionOf } from "./compare/task.ts";
 
 const HELP = `The TypeScript client at RaftKV beside npm's etcd3 at etcd, in Deno and in Node
 
-Usage: deno task bench clients [--rounds N] [--seconds N] [--node PATH] [--out DIR]
+Usage: deno task bench clients [--only PART] [--rounds N] [--seconds N] [--node PATH] [--out DIR]
 
+  --only PART  calls (puts and gets) or jobs (locks, watches, lists and more) (both)
   --rounds N   rounds of each load, the clients in turn, after one to warm up (8)
-  --seconds N  seconds of each load (1)
+  --seconds N  seconds of each load; a job takes half of that (1)
   --node PATH  the program of Node (node)
   --out DIR    where result.json is written (not written if not given)
 
@@ -31,7 +31,7 @@ const TASK = "bench clients";
 
 const flags = parseArgs(Deno.args, {
   boolean: ["help"],
-  string: ["rounds", "seconds", "node", "out"],
+  string: ["only", "rounds", "seconds", "node", "out"],
   unknown: (flag) => usageError(TASK, `Cannot take ${flag}`),
 });
 
@@ -43,18 +43,21 @@ async function bench(): Promise<number> {
     rounds: parseInteger("rounds", { text: flags.rounds, base: 8, min: 1 }),
     seconds: parseInteger("seconds", { text: flags.seconds, base: 1, min: 1 }),
   }));
+  const parts = chooseParts(TASK, { parts: PARTS, only: flags.only });
   // A relative path would not hold in the directory of the clients.
   const node = flags.node?.includes("/") ? fromCaller(flags.node) : flags.node ?? "node";
   if (node === "" || !isInstalled(node)) usageError(TASK, `Cannot find Node as "${node}"`);
   await requireProgram(ETCD, "etcd-server");
   const versions = { node: (await versionOf(node))!, etcd: (await versionOf(ETCD))! };
 
-  const rows = await clientRows({ ...scale, node, onStep: reportStep });
   console.log(`Deno ${Deno.version.deno}, Node ${versions.node}, etcd ${versions.etcd}`);
   console.log(`Each rate of @raftkv/client is divided by that of ${ETCD_PACKAGE} in its runtime.`);
-  console.log(`\n${CLIENTS.title}\n\n${tableOf(rows)}`);
-  if (flags.out !== undefined) {
-    await writeResult(flags.out, { tables: [{ setup: CLIENTS, rows }], versions, scale });
+  const tables: Table[] = [];
+  for (const part of parts) {
+    const rows = await clientRows({ ...scale, node, onStep: reportStep }, part);
+    console.log(`\n${part.setup.title}\n\n${tableOf(rows)}`);
+    tables.push({ setup: part.setup, rows });
   }
-  return rows.some(hasMissedAim) ? 1 : 0;
+  if (flags.out !== undefined) await writeResult(flags.out, { tables, versions, scale });
+  return tables.some(({ rows }) => rows.some(hasMissedAim)) ? 1 : 0;
 }

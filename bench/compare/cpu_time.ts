@@ -1,17 +1,22 @@
 // The CPU time of a cluster, from Linux's scheduler.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { System } from "./system.ts";
+import type { SystemNode } from "./system.ts";
+
+/** The processes of a system. */
+interface Processes {
+  readonly nodes: readonly Pick<SystemNode, "pid">[];
+}
 
 /** Returns a function that returns the milliseconds for which all threads of all nodes have run since. */
-export function watchCpu({ nodes }: System): () => number {
+export function watchCpu({ nodes }: Processes): () => number {
   const threads = () => new Map(nodes.flatMap(({ pid }) => runningTimesOf(pid!)));
   const before = threads();
   return () => threads().entries().reduce((sum, [id, ms]) => sum + ms - (before.get(id) ?? 0), 0);
 }
 
 /** Waits, and returns the milliseconds for which the nodes ran in each second. */
-export async function cpuShareOf(system: System, seconds: number): Promise<number> {
+export async function cpuShareOf(system: Processes, seconds: number): Promise<number> {
   const ranMs = watchCpu(system);
   await sleep(1_000 * seconds);
   return ranMs() / seconds;
@@ -38,7 +43,7 @@ const SETTLE_CHECKS_MAX = 150;
  * Waits for the snapshots that RaftKV's loads have begun, so that they take no time from the next load. To
  * stop the processes instead would leave their periodic work to their next round.
  */
-export async function settle(systems: readonly System[]): Promise<void> {
+export async function settle(systems: readonly Processes[]): Promise<void> {
   for (let checks = 0; checks < SETTLE_CHECKS_MAX; checks++) {
     const shares = await Promise.all(systems.map((system) => cpuShareOf(system, 0.2)));
     if (Math.max(...shares) <= IDLE_MS_MAX) return;

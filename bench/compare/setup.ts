@@ -42,6 +42,9 @@ export const CLIENTS: Setup = {
   delayMs: 0,
 };
 
+/** The setup of the everyday jobs of the client libraries. */
+export const EVERYDAY_JOBS: Setup = { ...CLIENTS, name: "jobs", title: "Everyday jobs with TLS" };
+
 /** The setup without TLS and tokens. */
 export const PLAIN: Setup = {
   name: "plain",
@@ -49,6 +52,9 @@ export const PLAIN: Setup = {
   isSecure: false,
   delayMs: 0,
 };
+
+/** The setup of the comparison with Deno's own KV. */
+export const DENO_KV: Setup = { ...PLAIN, name: "denokv", title: "Embedded nodes and Deno KV" };
 
 /** The setup of Kubernetes. */
 export const KUBERNETES: Setup = {

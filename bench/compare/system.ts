@@ -4,8 +4,8 @@ import type { NodeProcess } from "../../tests/support/harness/processes/node_pro
 import type { Load, LoadResult } from "./load.ts";
 import { spreadOf } from "./statistics.ts";
 
-/** The name of a system. `Baseline` is an earlier commit of RaftKV. */
-export type SystemName = "RaftKV" | "Baseline" | "etcd";
+/** The name of a system. `Baseline` is an earlier commit of RaftKV, and `Deno` is Deno's own KV. */
+export type SystemName = "RaftKV" | "Baseline" | "etcd" | "Deno";
 
 /** Something for each system that has it. */
 export type BySystem<T> = Readonly<Partial<Record<SystemName, T>>>;

@@ -13,7 +13,7 @@ export interface Row {
   readonly rounds: BySystem<readonly number[]>;
   /** Medians of the cores that the load generators used; empty if there was no load. */
   readonly generatorCores: BySystem<number>;
-  /** The least median ratio to etcd that RaftKV should reach, if it has an aim. */
+  /** The least median ratio to etcd or Deno that RaftKV should reach, if it has an aim. */
   readonly aim?: number;
 }
 
@@ -52,14 +52,15 @@ export function standingTo(column: SystemName, row: Row): "ahead" | "tie" | "beh
   return gains.every((gain) => gain < -TIE_SHARE) ? "behind" : "tie";
 }
 
-/** Whether a row has an aim, and its median ratio to etcd is absent or below it. */
+/** Whether a row has an aim, and its median ratio to etcd or Deno is absent or below it. */
 export function hasMissedAim(row: Row): boolean {
-  return row.aim !== undefined && (ratioTo("etcd", row)?.median ?? 0) < row.aim;
+  const ratio = ratioTo("etcd", row) ?? ratioTo("Deno", row);
+  return row.aim !== undefined && (ratio?.median ?? 0) < row.aim;
 }
 
-const COLUMNS: readonly SystemName[] = ["RaftKV", "Baseline", "etcd"];
+const COLUMNS: readonly SystemName[] = ["RaftKV", "Baseline", "etcd", "Deno"];
 
-/** Formats the medians, and compares RaftKV with the baseline, etcd and its aims, as Markdown. */
+/** Formats the medians, and compares RaftKV with the other columns and its aims, as Markdown. */
 export function tableOf(rows: readonly Row[]): string {
   const columns = COLUMNS.filter((column) => rows.some(({ figures }) => column in figures));
   const others = columns.filter((column) => column !== "RaftKV");

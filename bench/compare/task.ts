@@ -29,6 +29,16 @@ export async function requireCommit(task: string, commit: string): Promise<void>
   usageError(task, `Cannot find the commit ${commit} in the Git history`);
 }
 
+/** Returns the part that `--only` names, or all without it. Another name is a usage error. */
+export function chooseParts<T>(
+  task: string,
+  { parts, only }: { readonly parts: Record<string, T>; readonly only: string | undefined },
+): T[] {
+  if (only === undefined) return Object.values(parts);
+  if (Object.hasOwn(parts, only)) return [parts[only]!];
+  usageError(task, `Cannot take --only ${only}: Choose ${Object.keys(parts).join(" or ")}`);
+}
+
 /** Prints a step with the time of day. */
 export function reportStep(what: string): void {
   console.error(`${new Date().toISOString().slice(11, 19)} ${what}`);

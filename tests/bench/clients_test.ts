@@ -2,16 +2,17 @@
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { buildCaller, CallerProcess } from "../../bench/clients/caller_process.ts";
-import { clientRows } from "../../bench/clients/rounds.ts";
+import { clientRows, PARTS } from "../../bench/clients/rounds.ts";
 import { ETCD } from "../../bench/compare/etcd_system.ts";
 import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { BEFORE_RELEASE, LINUX, needs } from "../support/needs.ts";
 
 needs(LINUX, ETCD, "node", BEFORE_RELEASE).test(
-  "Both libraries run each load in Deno and in Node",
+  "Both libraries run each load and each job in Deno and in Node",
   async () => {
-    const rows = await clientRows({ rounds: 1, seconds: 0.01, node: "node", onStep: () => {} });
-    assertEquals(rows.length, 8);
+    const run = { rounds: 1, seconds: 0.01, node: "node", onStep: () => {} };
+    const rows = [...await clientRows(run), ...await clientRows(run, PARTS.jobs)];
+    assertEquals(rows.length, 24);
     for (const { work, figures } of rows) {
       assert(figures.RaftKV!.median > 0 && figures.etcd!.median > 0, work);
     }

@@ -88,6 +88,7 @@ export const SUBTASKS = {
       "run -A bench/compare.ts --setup etcd",
     ],
     clients: ["Compare the client with npm's etcd3, in Deno and Node", "run -A bench/clients.ts"],
+    denokv: ["Compare embedded nodes and openKv with Deno's own KV", "run -A bench/denokv.ts"],
     fleet: [
       "Count lost leases of many clients under restarts and overload, beside etcd",
       "run -A bench/fleet.ts",
