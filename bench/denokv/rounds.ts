@@ -1,5 +1,6 @@
 // The stores that are compared with Deno's own, their aims, and the rounds that measure them.
 
+import { fileURLToPath } from "node:url";
 import { CHECKOUT } from "../../tests/support/harness/checkout.ts";
 import { InProcessCluster } from "../../tests/support/harness/in_process_cluster.ts";
 import { LoadProcess } from "../clients/load_process.ts";
@@ -9,6 +10,8 @@ import { inTurn, Samples } from "../compare/samples.ts";
 import { DENO_KV } from "../compare/setup.ts";
 import type { Field, Scale } from "../compare/suite.ts";
 import type { Row } from "../compare/table.ts";
+
+const CALLER = fileURLToPath(new URL("./caller.ts", import.meta.url));
 
 type Opener = "RaftKV.open" | "RaftKV.openKv" | "openKv";
 
@@ -63,7 +66,7 @@ export async function remoteRows(run: DenoKvRun): Promise<Row[]> {
 }
 
 function startCaller(opener: Opener | "Deno.openKv", place: string): LoadProcess {
-  return new LoadProcess([Deno.execPath(), "run", "-qA", "bench/denokv/caller.ts", opener, place], {
+  return new LoadProcess([Deno.execPath(), "run", "-qA", CALLER, opener, place], {
     name: opener,
     cwd: CHECKOUT,
     // Deno's client demands a token, although these nodes check none.

@@ -23,6 +23,7 @@ const TOOLS = [
   ["build binary", "tools/compile/main.ts", "--target=nowhere", "--output=", "cli/mod.ts"],
   ["bench compare", "bench/compare.ts", "--rounds=0"],
   ["bench clients", "bench/clients.ts", "--rounds=0", "--seconds=x", "--node=/nowhere/node"],
+  ["bench denokv", "bench/denokv.ts", "--rounds=0", "--only=x"],
   ["bench fleet", "bench/fleet.ts", "--runs=0", "--clients=c", "--events=flood", "--slow=101"],
   ["bench profile", "bench/profile.ts", "--clients=0"],
 ] as const;
