@@ -123,6 +123,7 @@ export interface ListOptions extends ReadOptions, Selection {
   /**
    * The number of entries in a request, from 1 to 1,000; the server's choice if not given. `list`
    * then enlarges its pages on a fast link, and asks again for a small one if a large one times out.
+   * Choose a size if the link may turn very slow during a list.
    */
   readonly pageSize?: number;
   /**
