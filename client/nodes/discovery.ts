@@ -227,10 +227,11 @@ export class Discovery {
   #noteHeld(): void {
     const held = this.#held;
     if (held === null) return;
-    this.#held = null;
     // The first request may have been aborted long ago.
-    if (this.#context.timers.nowMs() - this.#startedMs! > DIAL_MS_MAX) return;
-    for (const news of held) this.note(...news);
+    if (this.#context.timers.nowMs() - this.#startedMs! > DIAL_MS_MAX) held.length = 0;
+    // `note` comes back here before it pings, and so asks no node whose result is still held.
+    while (held.length > 0) this.note(...held.shift()!);
+    this.#held = null;
   }
 
   /** Forgets what the client has learned from its former store, and ends its streams there. */
