@@ -8,13 +8,16 @@
 // -4  checksum  u32     of all bytes before it
 // ```
 //
-// A later version may change everything after magic and version, including the checksum.
+// A later version may change everything after magic and version, including the checksum. Versions stay below
+// 256, so that a higher number is damage even if the rest of the header is damaged too.
 
 import { crc32 } from "node:zlib";
 import { ByteReader, ByteWriter, DecodeError } from "@raftkv/core/codec";
 
 /** The format version of all files, except segments with entries of a later state. */
 export const FORMAT_VERSION = 1;
+
+const VERSION_MAX = 255;
 
 /** Maximum size. A larger header is refused before memory is allocated. */
 export const HEADER_BYTES_MAX = 1_048_576;
@@ -69,6 +72,7 @@ export function parseFileHeader<Fields>(
     if (version === 0 || versions.some((known) => known !== version && isOf(bytes, known))) {
       return damaged(MAGIC_BYTES, `Format version is ${version}, which the checksum contradicts`);
     }
+    if (version > VERSION_MAX) return damaged(MAGIC_BYTES, `No format has the version ${version}`);
     if (!versions.includes(version)) return { kind: "newer", version };
     const sizeBytes = reader.u32();
     if (sizeBytes < FIELDS_OFFSET_BYTES + CHECKSUM_BYTES || sizeBytes > bytes.length) {

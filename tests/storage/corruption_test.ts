@@ -211,6 +211,12 @@ Deno.test("files of another node, another cluster or a later release are named a
   }
 });
 
+Deno.test("a header with flipped bits in its version and its fields is damaged, not newer", async () => {
+  const { name, bytes } = WHOLE.files.findLast(({ name }) => name.startsWith("wal"))!;
+  const damaged = bytes.map((byte, at) => at === 9 || at === 20 ? byte ^ 0x80 : byte);
+  await assertRejects(() => openOn(diskWith(name, damaged)), CorruptLogError, "No format has");
+});
+
 Deno.test("a refusal names file, offset and reason, and whether the node must be replaced", async () => {
   const last = WHOLE.files.findLast(({ name }) => name.startsWith("wal"))!;
   const damaged = last.bytes.slice();
