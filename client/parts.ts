@@ -1,7 +1,9 @@
 // Assembles the parts with which every kind of client reaches a cluster.
 
 import { AccessToken, type TokenSource } from "./connection/access_token.ts";
-import { Connections } from "./connection/connections.ts";
+import type { SendRequest } from "./connection/attempt.ts";
+import { Connections, type ConnectionsContext } from "./connection/connections.ts";
+import type { DirectChannel } from "./connection/direct.ts";
 import type { Fetch } from "./connection/http.ts";
 import { Discovery } from "./nodes/discovery.ts";
 import { EndpointPicker } from "./nodes/endpoint_picker.ts";
@@ -27,11 +29,14 @@ export interface ClientParts {
 /**
  * Creates the parts of a client. They connect at the first request.
  *
+ * @param options `direct` is not published: only an embedded node gives it.
  * @throws {TypeError} if an endpoint, the token or a certificate cannot be used
  */
 export function createParts(
-  options: ConnectOptions<TokenSource>,
-  own: Pick<RequesterContext, "closed" | "attemptStepMs">,
+  options: ConnectOptions<TokenSource> & { readonly direct?: DirectChannel },
+  { needsFetch, ...own }:
+    & Pick<RequesterContext, "closed" | "attemptStepMs">
+    & Pick<ConnectionsContext, "needsFetch">,
 ): ClientParts {
   const random = options.random ?? Math.random;
   const timers = options.timers ?? systemTimers;
@@ -43,11 +48,17 @@ export function createParts(
   const connections = new Connections(transport, {
     timers,
     random,
+    needsFetch,
     store: () => endpoints.stores.current,
     mayBeProxy: (endpoint) => endpoints.proxyUrls.includes(endpoint),
     onAnnounced: (endpoint, from) => void discovery.onResponse(endpoint, from),
   });
-  const shared = { ...own, send: connections.send, timers, endpoints };
+  const { direct } = options;
+  const send: SendRequest = typeof direct !== "function"
+    ? connections.send
+    : async (endpoint, attempt) =>
+      await direct(attempt, { token, timers }) ?? await connections.send(endpoint, attempt);
+  const shared = { ...own, send, timers, endpoints };
   const isLearning = options.discover !== false;
   const discovery: Discovery = new Discovery({
     ...shared,

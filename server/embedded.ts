@@ -5,4 +5,4 @@
  * @module
  */
 
-export { startEmbeddedNode } from "./node/start_node.ts";
+export { startEmbeddedNode, type StoreNode } from "./node/start_node.ts";

@@ -51,6 +51,11 @@ export class Scheduler {
     this.#loop = loop;
   }
 
+  /** The event loop, for work that has no slices. */
+  get loop(): EventLoop {
+    return this.#loop;
+  }
+
   /** Whether long work must pause before it goes on. Outside a slice it must. */
   get isSpent(): boolean {
     return this.#loop.nowMs() >= this.#endMs;

@@ -86,7 +86,7 @@ export function databaseOf({ flags }: Invocation<never, "database">): string {
 export function clusterPaths(invocation: Invocation, database: string): DataPaths {
   const timeoutMs = durationMsIn(invocation.flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
   const options = connectOptionsOf(invocation, { isLong: true });
-  const client = asUsage(() => new KvConnectClient({ ...options, timeoutMs }));
+  const client = asUsage(() => new KvConnectClient({ ...options, timeoutMs, webSocket: false }));
   return {
     read: (message) => client.read(database, message),
     write: (message) => client.write(database, message),

@@ -2,6 +2,7 @@
 
 import type { FailureCode, Outcome } from "@raftkv/core/api";
 import type { StoreIdentity } from "@raftkv/core/identity/internal";
+import { bytesOfBase64 } from "../wire/base64.ts";
 import { isTimed, type OperationRequest } from "../wire/operation.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
 
@@ -73,6 +74,19 @@ export type AttemptResult =
     /** Null if there was no response. */
     readonly from: ResponseSource | null;
   };
+
+/** Returns the result of a message that has succeeded; null if it is a read whose response needs HTTP. */
+export function messageSuccessOf(
+  { op, message }: OperationRequest,
+  { body, from }: { readonly body: unknown; readonly from: ResponseSource },
+): AttemptResult | null {
+  if (message !== undefined) {
+    const output: Readonly<Record<string, unknown>> = Object(body);
+    if (op === "snapshotRead" && output.isLarge === true) return null;
+    if (typeof output.message === "string") body = bytesOfBase64(output.message);
+  }
+  return { kind: "success", body, status: 200, from };
+}
 
 /** The server's share of the remaining time, so that its response arrives before the client gives up. */
 const SERVER_SHARE = 0.9;

@@ -24,6 +24,8 @@ export class Subchannel {
   readonly socket: Socket;
   /** Resolves when the connection is closed. */
   readonly closed: Promise<void>;
+  /** Whether the node has said in its `hello` that it takes the reads and writes of Deno KV. */
+  servesDenoKv = false;
   readonly #endpoint: string;
   readonly #context: SubchannelContext;
   readonly #webSocket: ClientSocket;
@@ -173,6 +175,7 @@ export class Subchannel {
     const { type, membersIndex } = message;
     if (type !== "hello" && type !== "leader") return;
     if (type === "hello" || this.#from.leaderId !== null) this.#ledMs = this.#heardMs;
+    if (type === "hello") this.servesDenoKv = message.denoKv === true;
     this.#from = {
       nodeId: textIn(message, "nodeId") ?? this.#from.nodeId,
       clusterId: textIn(message, "clusterId") ?? this.#from.clusterId ?? null,

@@ -9,8 +9,7 @@ import type { DenoKv } from "./deno_kv.ts";
 import { checkSerializer } from "./serializer.ts";
 
 /** Options of {@linkcode openKv}: those of the client, and a database. */
-export interface OpenKvOptions<Token extends TokenSource = string>
-  extends Omit<ConnectOptions<Token>, "webSocket"> {
+export interface OpenKvOptions<Token extends TokenSource = string> extends ConnectOptions<Token> {
   /** The name of the database; `default` if not given. */
   readonly database?: string;
 }

@@ -21,6 +21,7 @@ import { isBytes } from "../wire/raw_json.ts";
 import { KvError } from "../kv_error.ts";
 import type { ConnectOptions } from "../options.ts";
 import { createParts } from "../parts.ts";
+import { interceptionOf } from "../runtime/choice.ts";
 import { framesOf, latestOf } from "./watch_frames.ts";
 import { WatchPools } from "./watch_pools.ts";
 
@@ -30,6 +31,10 @@ export { backoffMs, onAbort };
 const ATTEMPT_STEP_MS = 1_500;
 /** The number of reads, of writes and of opening watches in flight. Each may take a connection. */
 const IN_FLIGHT_MAX = 64;
+/** The largest message that a node takes on a socket. Larger ones would delay the calls behind them. */
+const SMALL_BYTES_MAX = 32_768;
+/** After a larger response, reads use HTTP for this time, since more of the kind are likely. */
+const LARGE_READS_MS = 1_000;
 
 /** The response to a metadata exchange, as far as this client reads it. */
 export interface DatabaseMetadata {
@@ -52,6 +57,8 @@ export class KvConnectClient implements AsyncDisposable {
   readonly #limiters: Readonly<Record<"reads" | "writes" | "watches", Limiter>>;
   readonly #pools: WatchPools;
   readonly #release: () => Promise<void>;
+  /** The time of the last large response. */
+  #largeReadMs = -Infinity;
   #released: Promise<void> | undefined;
 
   /**
@@ -61,9 +68,10 @@ export class KvConnectClient implements AsyncDisposable {
    */
   constructor(options: ConnectOptions<TokenSource>) {
     const { discover = true } = options;
+    const needsFetch = options.webSocket === undefined ? interceptionOf(options.tls) : undefined;
     const { context, connections: { send }, requester, fetch, release } = createParts(
-      { ...options, discover: Boolean(discover), webSocket: false },
-      { closed: this.#closing.signal, attemptStepMs: ATTEMPT_STEP_MS },
+      { ...options, discover: Boolean(discover) },
+      { closed: this.#closing.signal, attemptStepMs: ATTEMPT_STEP_MS, needsFetch },
     );
     const { timers, random, endpoints, discovery, timeoutMs, token } = context;
     const limiter = () =>
@@ -95,7 +103,15 @@ export class KvConnectClient implements AsyncDisposable {
   /** Sends a `SnapshotRead`, and returns the `SnapshotReadOutput`. */
   read(database: string, message: Uint8Array): Promise<Uint8Array> {
     const call = { op: "snapshotRead", fields: { database }, message, prefer: "leader" } as const;
-    return this.#read({ ...call, check: isBytes });
+    return this.#limiters.reads.run({ timeoutMs: this.#timeoutMs }, async (timeoutMs) => {
+      const isSmall = message.length <= SMALL_BYTES_MAX &&
+        this.timers.nowMs() - this.#largeReadMs >= LARGE_READS_MS;
+      const output = await this.#requester.read({ ...call, isSmall, check: isBytes }, {
+        timeoutMs,
+      });
+      if (output.length > SMALL_BYTES_MAX) this.#largeReadMs = this.timers.nowMs();
+      return output;
+    });
   }
 
   /** Sends an `AtomicWrite` that is not applied, and rejects if it would fail now. */
@@ -107,9 +123,10 @@ export class KvConnectClient implements AsyncDisposable {
   /** Sends an `AtomicWrite`, and returns the `AtomicWriteOutput`. */
   write(database: string, message: Uint8Array): Promise<Uint8Array> {
     const call = { op: "atomicWrite", fields: { database }, message, prefer: "leader" } as const;
+    const isSmall = message.length <= SMALL_BYTES_MAX;
     return this.#limiters.writes.run(
       { timeoutMs: this.#timeoutMs },
-      (timeoutMs) => this.#requester.write({ ...call, check: isBytes }, { timeoutMs }),
+      (timeoutMs) => this.#requester.write({ ...call, isSmall, check: isBytes }, { timeoutMs }),
     );
   }
 

@@ -61,6 +61,13 @@ export function http2Fetch(tls: TlsOptions = {}): FetchPool | null {
   return hasNodeModules() ? node.http2Fetch(tls) : null;
 }
 
+/** Returns a check of whether a proxy or a mock may be waiting for a client's HTTP requests to an endpoint. */
+export function interceptionOf(tls: TlsOptions | undefined): (endpoint: string) => boolean {
+  const runtime = runtimeOf();
+  if (runtime === "deno") return deno.interception();
+  return runtime === "node" && hasNodeModules() ? () => node.isIntercepted(tls) : () => true;
+}
+
 /** Whether the program may connect to a URL without a prompt. */
 export function mayReach(url: string): boolean {
   return runtimeOf() !== "deno" || deno.isPermitted(url);

@@ -13,7 +13,7 @@ import { keeper } from "./idle_sockets.ts";
 import type { FetchPool, Network } from "./offers.ts";
 import { TcpWebSocket } from "./tcp_web_socket.ts";
 import type { TlsOptions } from "./tls_options.ts";
-import { isClassMocked } from "./web.ts";
+import { isClassMocked, isFetchReplaced } from "./web.ts";
 
 /**
  * The options of Deno's HTTP client. A node prefers HTTP/2 over TLS. But Deno keeps a silent HTTP/2
@@ -72,6 +72,35 @@ export function denoSockets(
     isDirect(url) && !isClassMocked()
       ? keep(new TcpWebSocket(new URL(url), { protocol, dial }), url)
       : new WebSocket(url, { protocols: [protocol], ...classOptionsOf(url) } as never);
+}
+
+/** Returns a check for a proxy or a mock. Only loopback counts as direct if the variables are unreadable. */
+export function interception(): (endpoint: string) => boolean {
+  if (isTestRun()) return () => true;
+  const proxied = new Map<string, boolean>();
+  return (endpoint) => {
+    if (!proxied.has(endpoint)) proxied.set(endpoint, mayBeProxied(endpoint));
+    return proxied.get(endpoint)! || isFetchReplaced("lazyFetch()") || isClassMocked();
+  };
+}
+
+/**
+ * Whether this is `deno test`, whose sanitizer would blame a test for the socket of a shared database. The
+ * name is private. If it changes, Deno KV always uses HTTP.
+ */
+function isTestRun(): boolean {
+  const test: { readonly name: string } | undefined = Reflect.get(deno(), "test");
+  return test !== undefined && test.name !== "noopTest";
+}
+
+function mayBeProxied(endpoint: string): boolean {
+  try {
+    if (isLocal(endpoint)) return false;
+    return mayUseProxy(new URL(endpoint)) ?? !isLocal(endpoint.replace("https:", "http:"));
+  } catch {
+    // Some hosts of Deno have no permissions.
+    return true;
+  }
 }
 
 /** Whether Deno has granted access to the host of a URL. */

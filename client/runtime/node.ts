@@ -11,7 +11,7 @@ import { ownLookups } from "./node_lookups.ts";
 import type { Dial, Network } from "./offers.ts";
 import { failingSocket, TcpWebSocket } from "./tcp_web_socket.ts";
 import type { TlsOptions } from "./tls_options.ts";
-import { GLOBAL_FETCH, isClassMocked } from "./web.ts";
+import { GLOBAL_FETCH, isClassMocked, isFetchReplaced } from "./web.ts";
 
 export { http2Fetch } from "./node_fetch.ts";
 
@@ -42,6 +42,12 @@ function socketsOf(tls: TlsOptions | undefined): OpenSocket {
     const mayUseClass = typeof WebSocket !== "undefined" && tls === undefined;
     return mayUseClass ? new WebSocket(url, protocol) : failingSocket(url);
   };
+}
+
+/** Whether a proxy or a mock may be waiting for the HTTP requests of a client with these certificates. */
+export function isIntercepted(tls: TlsOptions | undefined): boolean {
+  if (isFetchReplaced("internal/deps/undici") || isClassMocked()) return true;
+  return tls === undefined ? hasOwnDispatcher() : builtIn("node:https").request.name !== "request";
 }
 
 /** Returns a dial that checks a certificate as `node:https` does. */

@@ -1,6 +1,7 @@
 // A WebSocket on a TCP connection (RFC 6455). The class of Deno has no TCP_NODELAY, that of Node takes no
 // certificates, and neither lets a process end while it is open.
 
+import { base64Of } from "../wire/base64.ts";
 import { encodeFrame, type Frame, FrameReader, joined, OPCODES } from "./frames.ts";
 import type { ClientSocket } from "../connection/socket.ts";
 import type { Dial, TcpConnection } from "./offers.ts";
@@ -124,8 +125,4 @@ async function readHead(
     }
   }
   throw new Error("Cannot open a WebSocket: The head of the response is too long");
-}
-
-function base64Of(bytes: Uint8Array): string {
-  return btoa(String.fromCharCode(...bytes));
 }

@@ -45,3 +45,12 @@ export function isClassMocked(): boolean {
   // A runtime's class has a tag, and the polyfill `ws` has `ping`.
   return !Object.hasOwn(prototype, Symbol.toStringTag) && !("ping" in prototype);
 }
+
+/**
+ * Whether the global `fetch` is not the runtime's own, whose private source text has `mark`. If a release
+ * drops the mark, Deno KV uses HTTP there.
+ */
+export function isFetchReplaced(mark: string): boolean {
+  const { fetch } = globalThis;
+  return typeof fetch !== "function" || !Function.prototype.toString.call(fetch).includes(mark);
+}

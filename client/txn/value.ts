@@ -1,6 +1,7 @@
 // Converts values between programs and the store: JSON with all its digits, and bytes.
 
 import type { Json, KeyValueJson } from "@raftkv/core/api";
+import { base64Of } from "../wire/base64.ts";
 import { isBytes, jsonOf, numbersIn, rawOf, RawValue } from "../wire/raw_json.ts";
 
 /** A value that can be stored: JSON or bytes. */
@@ -54,11 +55,4 @@ export function bytesOf(entry: Pick<KeyValueJson, "value" | "encoding">): Uint8A
 function rawFields(value: RawValue): ValueFields {
   const { encoding } = value;
   return { value, ...encoding === undefined ? {} : { encoding } } as unknown as ValueFields;
-}
-
-/** Encodes bytes without `toBase64`, which Node 20 lacks. */
-function base64Of(bytes: Uint8Array): string {
-  let text = "";
-  for (const byte of bytes) text += String.fromCharCode(byte);
-  return btoa(text);
 }

@@ -3,6 +3,7 @@
 import {
   type FieldLocation,
   headerName,
+  isSocketOperation,
   KEY_IN_QUERY_PATH,
   type OperationName,
   requestFieldsOf,
@@ -10,6 +11,7 @@ import {
   type ResponseOf,
   specOf,
 } from "@raftkv/core/api";
+import { base64Of } from "./base64.ts";
 import { messageText } from "./raw_json.ts";
 import { type Check, hasShape } from "./response_checks.ts";
 
@@ -23,6 +25,24 @@ export interface OperationRequest {
   readonly fields: OperationFields;
   /** The encoded request of an operation of KV Connect. */
   readonly message?: Uint8Array;
+  /** Whether that request is small enough for a WebSocket, and its response probably is too. */
+  readonly isSmall?: boolean;
+}
+
+/** Whether an operation may be sent as one message, instead of over HTTP. */
+export function isMessage({ op, isSmall }: OperationRequest): boolean {
+  return isSmall ?? isSocketOperation(op);
+}
+
+/** Returns the fields of that message. */
+export function messageFieldsOf(
+  { op, fields, message }: OperationRequest,
+  timeoutMs: number | undefined,
+): OperationFields {
+  const all: Record<string, unknown> = { op, ...fields };
+  if (timeoutMs !== undefined) all.timeout = timeoutMs;
+  if (message !== undefined) all.message = base64Of(message);
+  return all;
 }
 
 /** The preferred endpoint of a request: stale reads do not need the leader. */
@@ -127,7 +147,8 @@ export function httpRequestOf(
 
 const locations: Partial<Record<OperationName, ReadonlyMap<string, FieldLocation>>> = {};
 
-function locationsOf(op: OperationName): ReadonlyMap<string, FieldLocation> {
+/** Returns the place of each field of an operation in an HTTP request. */
+export function locationsOf(op: OperationName): ReadonlyMap<string, FieldLocation> {
   return locations[op] ??= new Map(requestFieldsOf(op).map((each) => [each.name, each.location]));
 }
 

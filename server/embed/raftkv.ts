@@ -14,7 +14,7 @@ import { type DenoKv, openKv } from "@raftkv/denokv";
 import type { DefinedStateMachine } from "./define_state_machine.ts";
 import { openMachine, type ReplicatedStateMachine } from "./open_machine.ts";
 import type { OpenOptions } from "./options.ts";
-import { ownFetch } from "./own_fetch.ts";
+import { ownTransport } from "./own_transport.ts";
 import { type NodeSetup, readOptions } from "./read_options.ts";
 import { useNode } from "./shared_nodes.ts";
 
@@ -140,14 +140,12 @@ async function withNode<Store extends object>(
     onEvent: options.onEvent,
     isShared: options.isShared,
   });
-  const fetch = ownFetch(node, wording);
   try {
     const client = await open({
       endpoints: [node.url],
       discover: false,
       token,
-      fetch,
-      fetchOnce: fetch,
+      ...ownTransport(node, wording),
       onClose: release,
       ...onError === undefined ? {} : { onError },
       ...timeoutMs === undefined ? {} : { timeoutMs },

@@ -3,16 +3,12 @@
 
 import { resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import {
-  DirectoryInUseError,
-  type NodeConfig,
-  type NodeEvent,
-  type RunningNode,
-} from "@raftkv/server";
+import { DirectoryInUseError, type NodeConfig, type NodeEvent } from "@raftkv/server";
+import type { StoreNode } from "@raftkv/server/embedded/internal";
 
 /** One use of a node. */
 export interface NodeUse {
-  readonly node: RunningNode;
+  readonly node: StoreNode;
   /** Ends the use. The last one closes the node. */
   release(): Promise<void>;
 }
@@ -22,7 +18,7 @@ type OnEvent = (event: NodeEvent) => void;
 interface SharedNode {
   /** The configuration with which others may use it; null if none may. */
   readonly config: NodeConfig | null;
-  readonly started: Promise<RunningNode>;
+  readonly started: Promise<StoreNode>;
   readonly users: Set<{ readonly onEvent: OnEvent | undefined }>;
   /** Resolves when the directory is free again; undefined until the last use ends. */
   closed?: Promise<unknown>;
@@ -39,7 +35,7 @@ export async function useNode(
   given: NodeConfig,
   { start, onEvent, isShared }: {
     readonly isShared: boolean;
-    readonly start: (onEvent: OnEvent) => Promise<RunningNode>;
+    readonly start: (onEvent: OnEvent) => Promise<StoreNode>;
     readonly onEvent: OnEvent | undefined;
   },
 ): Promise<NodeUse> {

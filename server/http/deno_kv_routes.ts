@@ -2,18 +2,7 @@
 
 import { Hono } from "hono";
 import { ApiError, OPERATIONS } from "@raftkv/core/api";
-import { DecodeError } from "@raftkv/core/codec";
-import type { AtomicWriteCommand } from "@raftkv/core/kv";
-import {
-  ATOMIC_WRITE,
-  ATOMIC_WRITE_OUTPUT,
-  type AtomicWrite,
-  isRepeatable,
-  lateFailureOf,
-  type MessageCodec,
-  SNAPSHOT_READ,
-  WATCH,
-} from "@raftkv/core/kv-connect";
+import { ATOMIC_WRITE_OUTPUT, isRepeatable, lateFailureOf, WATCH } from "@raftkv/core/kv-connect";
 import type * as z from "zod";
 import { apiErrorOf } from "../service/calls/error_response.ts";
 import { failureResponse } from "../listener/message.ts";
@@ -21,17 +10,18 @@ import { duration } from "../operations/fields.ts";
 import { idempotencyKey } from "../operations/idempotency_key.ts";
 import type { AtomicWrites } from "../kv_connect/atomic_writes.ts";
 import type { DatabaseCall, DatabaseNode } from "../kv_connect/call.ts";
-import { Database } from "../kv_connect/database.ts";
+import { recentDatabases } from "../kv_connect/database.ts";
 import { metadataOf } from "../kv_connect/metadata.ts";
-import {
-  type LargeRead,
-  rangesOf,
-  snapshotRead,
-  type WantedRange,
-} from "../kv_connect/snapshot_read.ts";
+import { type LargeRead, snapshotRead, type WantedRange } from "../kv_connect/snapshot_read.ts";
 import { openWatch } from "../kv_connect/watches.ts";
-import { commandOf } from "../kv_connect/write_command.ts";
-import { runSteps, type Steps, workOfBytes } from "../steps.ts";
+import {
+  parseMessage,
+  READ_MS,
+  translateRead,
+  translateWrite,
+  WRITE_MS,
+} from "../kv_connect/requests.ts";
+import { runSteps } from "../steps.ts";
 import { bearerIn } from "../auth/tokens.ts";
 import { messageOf } from "./adapter.ts";
 import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler } from "./context.ts";
@@ -67,7 +57,7 @@ export function denoKvRoutes({ node, writes }: DenoKvOptions): Hono<ApiEnv> {
   post(OPERATIONS.dryRun.path, async (c) => {
     const call = callOf(c);
     const { command } = await runSteps(
-      translateWrite(call, c.get("raftkv").body),
+      translateWrite(call.database, c.get("raftkv").body),
       call.node.service.host,
     );
     await writes.dryRun(call, command);
@@ -75,7 +65,7 @@ export function denoKvRoutes({ node, writes }: DenoKvOptions): Hono<ApiEnv> {
   });
   post(OPERATIONS.watchKeys.path, async (c) => {
     const call = callOf(c);
-    const watch = await runSteps(parse(WATCH, c.get("raftkv").body), call.node.service.host);
+    const watch = await runSteps(parseMessage(WATCH, c.get("raftkv").body), call.node.service.host);
     return replyBytes(c, await openWatch(call, watch), { isEndless: true });
   });
 
@@ -91,17 +81,12 @@ export function denoKvRoutes({ node, writes }: DenoKvOptions): Hono<ApiEnv> {
   return app;
 }
 
-/** Returns the function that reads database and time limit of a request. It keeps recent databases. */
+/** Returns the function that reads database and time limit of a request. */
 function callReader(node: DatabaseNode): (c: ApiContext) => DatabaseCall {
-  const databases = new Map<string, Database>();
+  const databaseOf = recentDatabases(node.service.clusterId);
   return (c) => {
     const { path, query, caller } = c.get("raftkv");
-    const name = path.split("/")[2] ?? "default";
-    let database = databases.get(name);
-    if (database === undefined) {
-      if (databases.size === DATABASES_MAX) databases.clear();
-      databases.set(name, database = new Database(name, node.service.clusterId));
-    }
+    const database = databaseOf(path.split("/")[2] ?? "default");
     const version = c.req.header("x-denokv-version") ?? "3";
     if (version !== "2" && version !== "3") {
       throw invalid("The x-denokv-version header must be 2 or 3");
@@ -145,7 +130,10 @@ async function exchangeMetadata(c: ApiContext, call: DatabaseCall): Promise<Resp
 }
 
 async function readRanges(c: ApiContext, call: DatabaseCall): Promise<Response> {
-  const wanted = await runSteps(translateRead(call, c.get("raftkv").body), call.node.service.host);
+  const wanted = await runSteps(
+    translateRead(call.database, c.get("raftkv").body),
+    call.node.service.host,
+  );
   const read = await snapshotRead(call, wanted);
   if (read instanceof Uint8Array) return replyBytes(c, read, PROTOBUF);
   const window = call.node.service.budget.responses.maybeAcquire(wholeRequest(c, read.sizeBytes));
@@ -174,7 +162,7 @@ async function atomicWrite(
   writes: AtomicWrites,
 ): Promise<Response> {
   const { write, command } = await runSteps(
-    translateWrite(call, c.get("raftkv").body),
+    translateWrite(call.database, c.get("raftkv").body),
     call.node.service.host,
   );
   const key = c.req.header("idempotency-key");
@@ -219,28 +207,6 @@ function isWrite(c: ApiContext): boolean {
   return c.req.path.endsWith("/atomic_write");
 }
 
-function* translateRead(call: DatabaseCall, body: Uint8Array): Steps<readonly WantedRange[]> {
-  return yield* rangesOf(call, yield* parse(SNAPSHOT_READ, body));
-}
-
-function* translateWrite(
-  { database }: DatabaseCall,
-  body: Uint8Array,
-): Steps<{ readonly write: AtomicWrite; readonly command: AtomicWriteCommand }> {
-  const write = yield* parse(ATOMIC_WRITE, body);
-  return { write, command: yield* commandOf(database, write) };
-}
-
-function* parse<Message>(codec: MessageCodec<Message>, body: Uint8Array): Steps<Message> {
-  yield workOfBytes(body.length);
-  try {
-    return codec.decode(body);
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    throw new ApiError("invalid_body", `The body is not a valid request: ${error.reason}.`);
-  }
-}
-
 function fieldOf<Value>(name: string, parsed: z.ZodSafeParseResult<Value>): Value {
   if (parsed.success) return parsed.data;
   throw invalid(`The ${name} ${parsed.error.issues[0]?.message}`);
@@ -254,8 +220,3 @@ function invalid(reason: string): ApiError {
 const STATUSES: Readonly<Record<number, number>> = { 401: 401, 403: 403, 429: 503, 503: 503 };
 const PROTOBUF = { type: "application/x-protobuf" };
 const PARAMETERS = { has: (name: string) => name === "timeout", names: () => ["timeout"] };
-const DATABASES_MAX = 1_024;
-/** The default time limit of a read, which a client repeats. */
-const READ_MS = 5_000;
-/** The default time limit of a write. An unknown outcome is a problem for the client's program. */
-const WRITE_MS = 30_000;

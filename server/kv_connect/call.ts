@@ -33,7 +33,7 @@ export interface DatabaseCall {
 }
 
 /**
- * Reads linearizably, if the caller may. The protocol does not say which consistency a client wants.
+ * Reads linearizably, if the caller may.
  *
  * @throws {ApiError} if the caller lacks a permission, or the cluster a quorum
  */
@@ -48,4 +48,5 @@ export async function read<Result>(
   return (await execute(node.service, call, caller)).result;
 }
 
-const LINEARIZABLE = { consistency: "linearizable" } as const;
+/** The consistency of all reads. The protocol does not say which one a client wants. */
+export const LINEARIZABLE = { consistency: "linearizable" } as const;

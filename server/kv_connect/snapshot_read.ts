@@ -32,7 +32,7 @@ export interface WantedRange {
  * @throws {ApiError} if it is malformed, or asks for too much
  */
 export function* rangesOf(
-  { database }: DatabaseCall,
+  { database }: Pick<DatabaseCall, "database">,
   { ranges = [] }: SnapshotRead,
 ): Steps<readonly WantedRange[]> {
   const wanted: WantedRange[] = [];
@@ -72,8 +72,15 @@ export function snapshotRead(
   call: DatabaseCall,
   wanted: readonly WantedRange[],
 ): Promise<Uint8Array | LargeRead> {
-  const respond = (store: KvReader) => new RangeReader(call, { store, wanted }).begin();
-  return read(call, { needs: wanted, respond });
+  return read(call, { needs: wanted, respond: (store) => beginRead(call, { store, wanted }) });
+}
+
+/** Does the same in a store that the caller may read now. */
+export function beginRead(
+  call: DatabaseCall,
+  ranges: { readonly store: KvReader; readonly wanted: readonly WantedRange[] },
+): Promise<Uint8Array | LargeRead> {
+  return new RangeReader(call, ranges).begin();
 }
 
 /** A record of the database, and its key there. */

@@ -12,6 +12,7 @@ import type { HttpRequest } from "../listener/message.ts";
 import type { NodeListener } from "../listener/options.ts";
 import type { NodeReports } from "../service/reports/node_reports.ts";
 import type { Services } from "../service/services.ts";
+import type { DirectCalls } from "./direct_calls.ts";
 import type { NodePart } from "./node_parts.ts";
 import type { NodeResources, NodeService, NodeServiceOptions } from "./node_service.ts";
 
@@ -30,6 +31,8 @@ export interface NodeApi<Service> extends Services<Service> {
   readonly backups: ScheduledBackups | null;
   /** The HTTP API. */
   readonly app: Hono;
+  /** Serves a call of the node's own program, if the node has a store. */
+  readonly sendDirect?: DirectCalls["send"];
   /** Serves a client's WebSocket. */
   readonly acceptClient: (socket: ClientSocket, request: HttpRequest) => void;
   readonly serveGrpc: GrpcHandler;

@@ -10,9 +10,12 @@ import { createApp } from "../http/app.ts";
 import { callerOf } from "../http/middleware.ts";
 import { ExpiringTokens } from "../auth/expiring_tokens.ts";
 import { AtomicWrites } from "../kv_connect/atomic_writes.ts";
+import { denoKvOperations } from "../kv_connect/message_operations.ts";
 import type { GrpcHandler } from "../listener/grpc.ts";
 import { MemoryObserver } from "../monitor/memory_level.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
+import type { MessageOperation } from "../operations/operation.ts";
+import { SOCKET_OPERATIONS } from "../operations/routes.ts";
 import { NodeReports } from "../service/reports/node_reports.ts";
 import type { StoreGauges } from "../service/reports/sources.ts";
 import type { Services, StoreService } from "../service/services.ts";
@@ -21,6 +24,7 @@ import { WebSocketConnections } from "../websocket/websocket_connections.ts";
 import { StoreAdmin } from "./admin_service.ts";
 import { AuthTasks } from "./auth_tasks.ts";
 import { createBackups } from "./create_backups.ts";
+import { DirectCalls } from "./direct_calls.ts";
 import { ReplicatedStore, type ReplicatedStoreOptions } from "./store_service.ts";
 import type { NodeApi } from "./node_options.ts";
 import type { NodePart } from "./node_parts.ts";
@@ -46,7 +50,7 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
   });
   const reports = new NodeReports({ service, replica, node, store, quota, tokens, backups });
   const services = { service, admin, reports };
-  const { app, sockets, atomicWrites, etcd } = createInterfaces(services, options);
+  const { app, sockets, direct, atomicWrites, etcd } = createInterfaces(services, options);
   const drainWrites = () => {
     renewals.stopHolding();
     return writeQueue.drain();
@@ -57,6 +61,7 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
     ...services,
     backups,
     app,
+    sendDirect: (request) => direct.send(request),
     acceptClient: (socket, request) => sockets.accept(socket, callerOf(service, request)),
     serveGrpc: lazyGrpcHandler(etcd),
     parts: [
@@ -74,6 +79,7 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
       { onCycle: () => events.onCycle(), stop: () => events.stop() },
       // A socket closes after the pending requests have failed, so that its client gets those failures.
       { review: () => sockets.review(), close: () => sockets.close() },
+      { close: () => direct.close() },
       { review: (nowMs) => monitor.sampler.onTime(nowMs, machine.revision) },
     ],
   };
@@ -98,10 +104,13 @@ function createInterfaces(services: Services<ReplicatedStore>, options: Replicat
     electionTimeoutMs: config.timing.electionTimeoutMsMin,
     onInternalError,
   });
-  const sockets = new WebSocketConnections(services, { onInternalError });
+  const operations = new Map<string, MessageOperation>(SOCKET_OPERATIONS);
+  for (const each of denoKvOperations(node, atomicWrites)) operations.set(each.name, each);
+  const sockets = new WebSocketConnections(services, { onInternalError, operations });
+  const direct = new DirectCalls(services, { onInternalError, operations });
   const denoKv = { node, writes: atomicWrites };
   const app = createApp(services, { onInternalError, origins, denoKv, etcd, sockets });
-  return { app, sockets, atomicWrites, etcd };
+  return { app, sockets, direct, atomicWrites, etcd };
 }
 
 /** Returns a handler that loads the code of gRPC at its first call. */

@@ -66,6 +66,15 @@ export interface Implementation<Request = unknown, Call = ServiceCall>
   parseCall(fields: unknown, services: Services<ServingNode>): Call;
 }
 
+/** An operation whose fields all come in one message, and which has one JSON response. */
+export interface MessageOperation extends Pick<RequestSchema, "name" | "failures"> {
+  /** Works as {@linkcode Implementation.parseCall}. The writes of one `connection` share a queue. */
+  parseCall(
+    fields: unknown,
+    services: Services<ServingNode> & { readonly connection?: object },
+  ): ServiceCall;
+}
+
 /** The values of fields after validation. */
 export type Parsed<Own extends Fields> = z.output<z.ZodObject<Own, z.core.$strict>>;
 
@@ -143,7 +152,7 @@ function withCall<Request, Call>(
   return { ...schema, call, parseCall: (fields, services) => call(schema.parse(fields), services) };
 }
 
-/** Creates the schema of a message that controls a WebSocket. */
+/** Creates the schema of a message whose fields are not in the table. */
 export function messageSchema<Own extends Fields>(
   name: string,
   fields: Own,

@@ -15,11 +15,10 @@ import {
   type ServiceResponse,
   start,
 } from "../service/calls/service_call.ts";
-import type { Implementation } from "../operations/operation.ts";
+import type { MessageOperation } from "../operations/operation.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import { budgetBytesOf, type Frame, Incoming } from "./incoming.ts";
 import type { WebSocketLimits } from "./limits.ts";
-import { SOCKET_OPERATIONS } from "../operations/routes.ts";
 import { DelayedReads, unreadFailure } from "./delayed_reads.ts";
 import { Outgoing } from "./outgoing.ts";
 import { ConnectionWatches } from "./connection_watches.ts";
@@ -34,6 +33,8 @@ export interface ConnectionOptions extends Services {
   /** The client, as its handshake names it. */
   readonly caller: Caller;
   readonly limits: WebSocketLimits;
+  /** The operations by the `op` of a message. */
+  readonly operations: ReadonlyMap<string, MessageOperation>;
   /** Whether all clients together have so much unread that the reads of slow clients wait. */
   readonly isCrowded: () => boolean;
   /** The unread bytes above which the requests of this client are refused. */
@@ -47,7 +48,7 @@ export interface ConnectionOptions extends Services {
 /** A client's connection. */
 export class Connection {
   readonly #socket: ClientSocket;
-  readonly #options: ConnectionOptions;
+  readonly #options: ConnectionOptions & { readonly connection: object };
   readonly #pending = new Set<number>();
   readonly #watches: ConnectionWatches;
   readonly #outgoing: Outgoing;
@@ -65,7 +66,7 @@ export class Connection {
 
   constructor(socket: ClientSocket, hello: string, options: ConnectionOptions) {
     this.#socket = socket;
-    this.#options = options;
+    this.#options = { ...options, connection: this };
     this.#caller = options.caller;
     const { host, budget } = options.service;
     this.#admittedMs = host.clock.nowMs();
@@ -165,7 +166,7 @@ export class Connection {
       const fields = fieldsOf(message);
       id = this.#idOf(fields);
       const { op } = fields;
-      const operation = typeof op === "string" ? SOCKET_OPERATIONS.get(op) : undefined;
+      const operation = typeof op === "string" ? this.#options.operations.get(op) : undefined;
       frame.input.checkComplete(message, operation?.failures ?? []);
       switch (op) {
         case "watch":
@@ -201,7 +202,7 @@ export class Connection {
 
   #startRequest(
     id: number,
-    operation: Implementation,
+    operation: MessageOperation,
     { fields, frame }: { readonly fields: JsonFields; readonly frame: Frame },
   ): void {
     const sizeBytes = frame.messageBytes;

@@ -2,7 +2,8 @@
 
 import type { Services, StoreService } from "../service/services.ts";
 import { type ClientSocket, SUBPROTOCOL } from "../listener/client_socket.ts";
-import { Connection } from "./connection.ts";
+import { SOCKET_OPERATIONS } from "../operations/routes.ts";
+import { Connection, type ConnectionOptions } from "./connection.ts";
 import { WEBSOCKET_LIMITS, type WebSocketLimits } from "./limits.ts";
 import { ANONYMOUS, type Caller } from "@raftkv/core/kv";
 
@@ -10,6 +11,8 @@ import { ANONYMOUS, type Caller } from "@raftkv/core/kv";
 export interface WebSocketConnectionsOptions {
   /** Receives unexpected errors. */
   readonly onInternalError: (thrown: unknown) => void;
+  /** The operations, if there are more than those of the table. */
+  readonly operations?: ConnectionOptions["operations"];
   /** The limits of one client. */
   readonly limits?: WebSocketLimits;
   /** Most bytes that all clients together may leave unread before the reads of slow ones wait. */
@@ -65,6 +68,7 @@ export class WebSocketConnections {
       ...this.#services,
       caller,
       limits: this.#limits,
+      operations: this.#options.operations ?? SOCKET_OPERATIONS,
       refusedAboveBytes: Math.min(this.#limits.unreadBytesMax / 4, this.#allUnreadBytesMax),
       isCrowded: () => this.unreadBytes > this.#allUnreadBytesMax,
       onInternalError: this.#options.onInternalError,
@@ -97,7 +101,8 @@ export class WebSocketConnections {
 
   #hello(): string {
     const { nodeId, clusterId } = this.#service;
-    const identity = JSON.stringify({ protocol: SUBPROTOCOL, clusterId, nodeId });
+    const denoKv = this.#options.operations?.has("snapshotRead");
+    const identity = JSON.stringify({ protocol: SUBPROTOCOL, denoKv, clusterId, nodeId });
     const { revision } = this.#service.events;
     return `{"type":"hello",${identity.slice(1, -1)},${this.#leaderFields()},` +
       `"revision":${revision},"limits":${JSON.stringify(this.#limits)}}`;

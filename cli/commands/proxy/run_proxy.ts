@@ -73,7 +73,7 @@ function openerOf(invocation: Invocation, note: (text: string) => void): OpenCli
       onAllRefused: () => note(`no node is running at ${endpoints.join(", ")}`),
       onHint: () => {},
     });
-    return new KvConnectClient({ endpoints, timeoutMs, ...transport });
+    return new KvConnectClient({ endpoints, timeoutMs, ...transport, webSocket: false });
   };
 }
 

@@ -1,15 +1,32 @@
 // Carries the requests of a program to its own node, without a connection.
 
 import type { Fetch } from "@raftkv/client";
-import type { FailureBody } from "@raftkv/core/api";
-import type { RunningNode } from "@raftkv/server";
+import { type DirectChannel, directChannel } from "@raftkv/client/direct/internal";
+import { type FailureBody, FAILURES } from "@raftkv/core/api";
+import type { StoreNode } from "@raftkv/server/embedded/internal";
 import type { Wording } from "./wording.ts";
+
+/** Returns the options with which a node's own client reaches it. What is not direct goes to its Hono app. */
+export function ownTransport(
+  node: StoreNode,
+  wording: Wording,
+): { readonly direct: DirectChannel; readonly fetch: Fetch; readonly fetchOnce: Fetch } {
+  const fetch = ownFetch(node, wording);
+  const direct = directChannel(async (request) => {
+    const response = await node.api.sendDirect?.(request) ?? null;
+    if (response === null || typeof response.content === "string") return response;
+    const { content, from } = response;
+    if (!hasAdvice(FAILURES[content.code].status)) return response;
+    return { content: { ...content, message: wording.ofText(content.message) }, from };
+  });
+  return { direct, fetch, fetchOnce: fetch };
+}
 
 /**
  * Returns the `fetch` of a node's own client. That client has no other node to turn to, so it gets a
  * final failure with the cause once the node has ended.
  */
-export function ownFetch(node: RunningNode, wording: Wording): Fetch {
+function ownFetch(node: StoreNode, wording: Wording): Fetch {
   let end: string | null = null;
   node.finished.then(
     () => end = "The node is closed",
@@ -18,7 +35,7 @@ export function ownFetch(node: RunningNode, wording: Wording): Fetch {
   return async (url, init) => {
     if (end !== null) return endedResponse(end);
     const response = await node.fetch(new Request(url, init));
-    return hasAdvice(response) ? await reworded(response, wording) : response;
+    return hasAdvice(response.status) ? await reworded(response, wording) : response;
   };
 }
 
@@ -30,13 +47,13 @@ function endedResponse(message: string): Response {
 }
 
 /** Whether a response may name a flag. A missing key or a failed condition is frequent, and names none. */
-function hasAdvice({ status, headers }: Response): boolean {
-  return status >= 400 && status !== 404 && status !== 412 &&
-    headers.get("content-type")?.startsWith("application/json") === true;
+function hasAdvice(status: number): boolean {
+  return status >= 400 && status !== 404 && status !== 412;
 }
 
 async function reworded(response: Response, wording: Wording): Promise<Response> {
   const { status, headers } = response;
+  if (!headers.get("content-type")?.startsWith("application/json")) return response;
   const body: Partial<FailureBody> = await response.clone().json();
   if (body.error === undefined) return response;
   const error = { ...body.error, message: wording.ofText(body.error.message) };

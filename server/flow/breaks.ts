@@ -1,0 +1,45 @@
+// A program whose calls need no I/O would keep timers and sockets from the thread that it shares with its
+// node. So its calls wait for a poll now and then. Slices of the scheduler would charge the program for
+// its own work.
+
+import type { EventLoop } from "../scheduler.ts";
+
+/** The longest time of calls without a break. */
+export const BUSY_MS_MAX = 25;
+
+/** The breaks of one program. It has a timer only while a call waits. */
+export class Breaks {
+  readonly #loop: Omit<EventLoop, "afterTurn">;
+  /** The calls under way, and those whose results the program is still working on. */
+  #calls = 0;
+  #busySinceMs = 0;
+  #break: Promise<void> | null = null;
+
+  constructor(loop: Omit<EventLoop, "afterTurn">) {
+    this.#loop = loop;
+  }
+
+  /** The end of the present break; null if there is none. */
+  get pending(): Promise<void> | null {
+    return this.#break;
+  }
+
+  /** Counts a call, and begins a break if that is due. */
+  onBegin(): void {
+    const nowMs = this.#loop.nowMs();
+    if (this.#calls++ === 0) this.#busySinceMs = nowMs;
+    if (nowMs - this.#busySinceMs < BUSY_MS_MAX) return;
+    this.#break ??= new Promise((resolve) =>
+      this.#loop.afterPoll(() => {
+        this.#break = null;
+        this.#busySinceMs = this.#loop.nowMs();
+        resolve();
+      }, 0)
+    );
+  }
+
+  /** Counts the end of a call, once the program has had the chance to make its next. */
+  onEnd(): void {
+    this.#loop.afterMicrotasks(() => this.#calls--);
+  }
+}

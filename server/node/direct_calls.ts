@@ -1,0 +1,146 @@
+// Serves the calls of the program that embeds a node, without HTTP. They pass the table of operations, as
+// the messages of a WebSocket do. Values cross as text, so program and store share none.
+//
+// Whatever is unusual is declined before it has any effect, and the client sends it to the Hono app. So
+// one place words the refusal of invalid fields, and one place finds memory for a large body.
+
+import { type FailureBody, FAILURES, type OperationName, specOf } from "@raftkv/core/api";
+import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity/internal";
+import { requestIdOf } from "../auth/tokens.ts";
+import { Breaks, SMALL_REQUEST_BYTES } from "../flow/mod.ts";
+import { fieldsOf, JsonInput } from "../json/json_input.ts";
+import type { MessageOperation } from "../operations/operation.ts";
+import { apiErrorOf, failureBody } from "../service/calls/error_response.ts";
+import { type ReadCall, type ServiceCall, start } from "../service/calls/service_call.ts";
+import type { Services } from "../service/services.ts";
+import { finishSteps, runSteps } from "../steps.ts";
+
+/** A call of the program. */
+export interface DirectRequest {
+  readonly op: OperationName;
+  /** The fields that HTTP has outside of the body. */
+  readonly fields: Readonly<Record<string, unknown>>;
+  /** The JSON of the others. */
+  readonly body: string | undefined;
+  readonly token: string | undefined;
+  /** The store that it is meant for. */
+  readonly store: StoreIdentity;
+}
+
+/** The end of a call. */
+export interface DirectResponse {
+  /** The JSON of its result, or its failure. */
+  readonly content: string | FailureBody["error"];
+  /** The node that responds. */
+  readonly from: {
+    readonly clusterId: string;
+    readonly storeId: string | null;
+    readonly nodeId: string;
+    readonly leaderId: string | null;
+    readonly membersIndex: number;
+  };
+}
+
+/** Dependencies of the calls. */
+export interface DirectCallsOptions {
+  readonly operations: ReadonlyMap<string, MessageOperation>;
+  readonly onInternalError: (thrown: unknown) => void;
+}
+
+/** The calls of one node's program. */
+export class DirectCalls {
+  readonly #services: Services;
+  readonly #options: DirectCallsOptions;
+  readonly #breaks: Breaks;
+  #isClosed = false;
+
+  constructor(services: Services, options: DirectCallsOptions) {
+    this.#services = services;
+    this.#options = options;
+    this.#breaks = new Breaks(services.service.host.scheduler.loop);
+  }
+
+  /** Executes a call. Resolves to null if it is declined. */
+  async send(request: DirectRequest): Promise<DirectResponse | null> {
+    if (this.#isClosed) return null;
+    this.#breaks.onBegin();
+    try {
+      if (this.#breaks.pending !== null) await this.#breaks.pending;
+      const call = this.#isClosed ? null : this.#parse(request);
+      return call && { content: await this.#execute(call, request), from: this.#source };
+    } finally {
+      this.#breaks.onEnd();
+    }
+  }
+
+  /** Declines all further calls, and resolves when no timer is left. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#breaks.pending;
+  }
+
+  get #source(): DirectResponse["from"] {
+    const { service } = this.#services;
+    const { nodeId, clusterId, storeId, servingLeaderId: leaderId } = service;
+    return { nodeId, clusterId, storeId, leaderId, membersIndex: service.membership().index };
+  }
+
+  #parse({ op, fields, body, store }: DirectRequest): ServiceCall | null {
+    const operation = this.#options.operations.get(op);
+    if (operation === undefined || isOtherStore(this.#source, store)) return null;
+    if (fields.requestId !== undefined && requestIdOf(fields.requestId) === "") return null;
+    try {
+      if (body === undefined) return operation.parseCall(fields, this.#services);
+      const input = new JsonInput(body);
+      if (body.length > SMALL_REQUEST_BYTES || !input.readSlice()) return null;
+      input.checkComplete(input.result, operation.failures);
+      return operation.parseCall(Object.assign(fieldsOf(input.result), fields), this.#services);
+    } catch {
+      return null;
+    }
+  }
+
+  #execute(
+    call: ServiceCall,
+    { op, fields, token }: DirectRequest,
+  ): Promise<DirectResponse["content"]> {
+    const { service } = this.#services;
+    const { guard, monitor, host: { scheduler } } = service;
+    const requestId = requestIdOf(fields.requestId ?? fields.idempotencyKey);
+    const caller = { credential: guard.credentialOf(token), address: "", requestId };
+    const route = monitor.route(specOf(op).method, specOf(op).path);
+    const observation = route.begin(caller);
+    monitor.clients.onRequest(caller);
+    let revision: number | undefined;
+    const end = (status: number) =>
+      route.end(observation, status, revision ?? service.events.revision);
+    return new Promise<string>((resolve, reject) =>
+      start(service, call.kind === "read" ? withWholeText(call) : call, {
+        caller,
+        reject,
+        resolve({ json, revision: reflected }) {
+          revision = reflected;
+          resolve(typeof json === "string" ? json : runSteps(json, { scheduler, hasBegun: true }));
+        },
+      })
+    ).then((json) => {
+      end(200);
+      return json;
+    }, (thrown) => {
+      const failure = apiErrorOf(thrown);
+      if (failure.code === "internal") this.#options.onInternalError(thrown);
+      end(FAILURES[failure.code].status);
+      return failureBody(failure).error;
+    });
+  }
+}
+
+/** Writes a response as part of its read, which is paced. In a burst, each that waited would hold a value. */
+function withWholeText(call: ReadCall): ReadCall {
+  const respond: ReadCall["respond"] = (reader, context) => {
+    const response = call.respond(reader, context);
+    if (response instanceof Promise || typeof response.json === "string") return response;
+    return { ...response, json: finishSteps(response.json) };
+  };
+  return { ...call, respond };
+}

@@ -1,0 +1,119 @@
+// Deno KV over the client's WebSocket, and its way back to HTTP.
+
+/// <reference lib="deno.unstable" />
+
+import { assertEquals, assertRejects } from "@std/assert";
+import { KvError, type SocketLike } from "@raftkv/client";
+import { KvU64, openKv } from "@raftkv/denokv";
+import { RaftKV } from "@raftkv/embed";
+import { runOrThrow } from "../../../tools/run.ts";
+import { compareDatabases } from "../../server/kv_connect/differential.ts";
+import { CHECKOUT } from "../../support/harness/checkout.ts";
+import { heavy } from "../../support/heavy.ts";
+import { denoSockets } from "@raftkv/client/runtime/internal";
+
+const NODE = { listen: "127.0.0.1:0", timeoutMs: 600_000 };
+
+/** Opens a database. `edit` sees each frame of the node, and breaks the socket by returning null. */
+async function clientOf(url: string, edit = (frame: string): string | null => frame) {
+  const overHttp: string[] = [];
+  const open = denoSockets(undefined, () => ({}));
+  const kv = await openKv({
+    endpoints: [url],
+    discover: false,
+    timeoutMs: 600_000,
+    // On a busy machine, too, no dial is slow and no attempt overdue.
+    timers: {
+      nowMs: () => 0,
+      after(delayMs, ring) {
+        const timer = delayMs < 500 ? setTimeout(ring, delayMs) : undefined;
+        return () => clearTimeout(timer);
+      },
+    },
+    fetch(url, init) {
+      const name = /snapshot_read|atomic_write/.exec(url)?.[0];
+      if (name !== undefined) overHttp.push(name);
+      return fetch(url, init);
+    },
+    webSocket(url, protocol): SocketLike {
+      const socket = open(url, protocol);
+      return {
+        send: (text) => socket.send(text),
+        close: (code) => socket.close(code),
+        addEventListener(type: string, listener: (event: { readonly data: unknown }) => void) {
+          socket.addEventListener(type as "message", ({ data }) => {
+            const edited = typeof data === "string" ? edit(data) : data;
+            if (edited === null) socket.close();
+            else listener({ data: edited });
+          });
+        },
+      };
+    },
+  });
+  return Object.assign(kv, { overHttp });
+}
+
+const asOlderNode = (frame: string) => frame.replace('"denoKv":true,', "");
+
+heavy.test("random operations on a socket get the answers of the local database", async () => {
+  await using store = await RaftKV.open(NODE);
+  using reference = await Deno.openKv(":memory:");
+  await using subject = await clientOf(store.node.url);
+  await compareDatabases({ reference, subject }, { seed: 3, steps: 200 });
+});
+
+Deno.test("a queue uses the socket, and only large messages use HTTP", async () => {
+  await using store = await RaftKV.open(NODE);
+  await using kv = await clientOf(store.node.url);
+  await using consumer = await clientOf(store.node.url);
+  await kv.enqueue("job");
+  assertEquals(await new Promise((resolve) => consumer.listenQueue(resolve)), "job");
+  await kv.set(["small"], new Uint8Array(32_000));
+  assertEquals((await kv.get<Uint8Array>(["small"])).value?.length, 32_000);
+  assertEquals([kv.overHttp, consumer.overHttp], [[], []]);
+  await kv.set(["large"], new Uint8Array(200_000));
+  assertEquals((await kv.get<Uint8Array>(["large"])).value?.length, 200_000);
+  await kv.get(["small"]);
+  assertEquals(kv.overHttp, ["atomic_write", "snapshot_read", "snapshot_read"]);
+});
+
+Deno.test("a write whose response is lost in a downgrade takes effect once", async () => {
+  await using store = await RaftKV.open(NODE);
+  let isDowngraded = false;
+  await using kv = await clientOf(store.node.url, (frame) => {
+    if (isDowngraded) return asOlderNode(frame);
+    isDowngraded = frame.includes('"result":{"message"');
+    return isDowngraded ? null : frame;
+  });
+  await kv.atomic().sum(["n"], 1n).commit();
+  assertEquals((await kv.get(["n"])).value, new KvU64(1n));
+  assertEquals([isDowngraded, kv.overHttp], [true, ["atomic_write", "snapshot_read"]]);
+});
+
+Deno.test("a socket's reads and writes need the permissions of HTTP", async () => {
+  await using store = await RaftKV.open({ ...NODE, rootToken: "r".repeat(40) });
+  await store.auth.putRole("reader", { read: ["deno/a/"] });
+  const { token } = await store.auth.createToken("reader", { roles: ["reader"] });
+  const webSocket = denoSockets(undefined, () => ({}));
+  const options = { endpoints: [store.node.url], timeoutMs: 60_000, token, webSocket };
+  await using own = await openKv({ ...options, database: "a" });
+  await using other = await openKv({ ...options, database: "b" });
+  assertEquals((await own.get(["k"])).value, null);
+  for (const call of [() => own.set(["k"], 1), () => other.get(["k"])]) {
+    assertEquals((await assertRejects(call, KvError)).code, "permission_denied");
+  }
+});
+
+heavy.test("a program takes the socket by itself, until a mock replaces fetch", async () => {
+  await using store = await RaftKV.open(NODE);
+  const script = `import { openKv } from "@raftkv/denokv";
+    const kv = await openKv({ endpoints: ["${store.node.url}"], timeoutMs: 60_000 });
+    const metrics = async () => await (await fetch("${store.node.url}/metrics")).text();
+    const endMs = Date.now() + 60_000;
+    do await kv.set(["a"], 1); while (!(await metrics()).includes("atomicWrite") && Date.now() < endMs);
+    globalThis.fetch = async () => new Response("", { status: 400 });
+    console.log(Date.now() < endMs, await kv.set(["a"], 2).catch(() => "mocked"));`;
+  const args = ["eval", "--quiet", "--config", `${CHECKOUT}deno.json`, script];
+  const printed = await runOrThrow(Deno.execPath(), args);
+  assertEquals(printed.match(/true|mocked/g), ["true", "mocked"]);
+});
