@@ -41,8 +41,8 @@ export class AuditLog {
   #pendingBytes = 0;
   #writing: Promise<void> = Promise.resolve();
   #unsyncedBytes = 0;
-  /** Whether the file may end within a line. */
   #readers = 0;
+  /** Whether the file may end within a line. */
   #isTorn = false;
   #hasFailed = false;
 
