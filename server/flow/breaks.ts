@@ -4,18 +4,20 @@
 
 import type { EventLoop } from "../scheduler.ts";
 
-/** The longest time of calls without a break. */
+/** The longest time of calls without a break, and of a break. */
 export const BUSY_MS_MAX = 25;
+/** Deno polls the sockets at least once in so many turns (../scheduler.ts). */
+const POLL_TURNS = 64;
 
-/** The breaks of one program. It has a timer only while a call waits. */
+/** The breaks of one program. */
 export class Breaks {
-  readonly #loop: Omit<EventLoop, "afterTurn">;
+  readonly #loop: Omit<EventLoop, "afterPoll">;
   /** The calls under way, and those whose results the program is still working on. */
   #calls = 0;
   #busySinceMs = 0;
   #break: Promise<void> | null = null;
 
-  constructor(loop: Omit<EventLoop, "afterTurn">) {
+  constructor(loop: Omit<EventLoop, "afterPoll">) {
     this.#loop = loop;
   }
 
@@ -28,18 +30,21 @@ export class Breaks {
   onBegin(): void {
     const nowMs = this.#loop.nowMs();
     if (this.#calls++ === 0) this.#busySinceMs = nowMs;
-    if (nowMs - this.#busySinceMs < BUSY_MS_MAX) return;
-    this.#break ??= new Promise((resolve) =>
-      this.#loop.afterPoll(() => {
-        this.#break = null;
-        this.#busySinceMs = this.#loop.nowMs();
-        resolve();
-      }, 0)
-    );
+    if (nowMs - this.#busySinceMs >= BUSY_MS_MAX) this.#break ??= this.#pause(nowMs);
   }
 
   /** Counts the end of a call, once the program has had the chance to make its next. */
   onEnd(): void {
     this.#loop.afterMicrotasks(() => this.#calls--);
+  }
+
+  /** Lets empty turns pass. A timer would never ring in a test that mocks `setTimeout`. */
+  async #pause(startMs: number): Promise<void> {
+    let turns = 0;
+    do await new Promise<void>((resolve) => this.#loop.afterTurn(resolve)); while (
+      ++turns < POLL_TURNS && this.#loop.nowMs() < startMs + BUSY_MS_MAX
+    );
+    this.#break = null;
+    this.#busySinceMs = this.#loop.nowMs();
   }
 }

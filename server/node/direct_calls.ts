@@ -73,7 +73,7 @@ export class DirectCalls {
     }
   }
 
-  /** Declines all further calls, and resolves when no timer is left. */
+  /** Declines all further calls, and resolves when a break has ended. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#breaks.pending;

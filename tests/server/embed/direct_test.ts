@@ -104,7 +104,7 @@ Deno.test("only a program that keeps the thread takes a break", () => {
   let nowMs = 0;
   const later: (() => void)[] = [];
   const queue = (callback: () => void) => void later.push(callback);
-  const breaks = new Breaks({ nowMs: () => nowMs, afterMicrotasks: queue, afterPoll: queue });
+  const breaks = new Breaks({ nowMs: () => nowMs, afterMicrotasks: queue, afterTurn: queue });
   const waits = [true, true, false, true].map((hasYielded) => {
     if (hasYielded) later.splice(0).forEach((callback) => callback());
     nowMs += BUSY_MS_MAX;
