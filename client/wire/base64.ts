@@ -2,18 +2,15 @@
 
 /** Encodes bytes. */
 export function base64Of(bytes: Uint8Array): string {
-  if (bytes.toBase64 !== undefined) return bytes.toBase64();
+  const native = (bytes as { toBase64?(): string }).toBase64?.();
+  if (native) return native;
   let binary = "";
-  // A call takes only so many arguments.
-  for (let at = 0; at < bytes.length; at += 8_192) {
-    binary += Reflect.apply(String.fromCharCode, null, bytes.subarray(at, at + 8_192));
-  }
+  for (const byte of bytes) binary += String.fromCharCode(byte);
   return btoa(binary);
 }
 
 /** Decodes bytes. */
 export function bytesOfBase64(text: string): Uint8Array {
-  if (Uint8Array.fromBase64 !== undefined) return Uint8Array.fromBase64(text);
   const binary = atob(text);
   const bytes = new Uint8Array(binary.length);
   for (let at = 0; at < bytes.length; at++) bytes[at] = binary.charCodeAt(at);
