@@ -100,17 +100,22 @@ Deno.test("a loop of calls that need no I/O lets the node's port serve", async (
   assertEquals((await writing).version, 1);
 });
 
-Deno.test("only a program that keeps the thread takes a break", () => {
+Deno.test("only a program that keeps the thread takes a break", async () => {
   let nowMs = 0;
   const later: (() => void)[] = [];
   const queue = (callback: () => void) => void later.push(callback);
   const breaks = new Breaks({ nowMs: () => nowMs, afterMicrotasks: queue, afterTurn: queue });
-  const waits = [true, true, false, true].map((hasYielded) => {
+  const waits = [true, true, false].map((hasYielded) => {
     if (hasYielded) later.splice(0).forEach((callback) => callback());
     nowMs += BUSY_MS_MAX;
     breaks.onBegin();
     breaks.onEnd();
     return breaks.pending !== null;
   });
-  assertEquals(waits, [false, false, true, false]);
+  assertEquals(waits, [false, false, true]);
+  // Other work fills the first turn, which ends the break.
+  nowMs += BUSY_MS_MAX;
+  later.splice(0).forEach((callback) => callback());
+  await breaks.pending;
+  assertEquals(breaks.pending, null);
 });
