@@ -154,7 +154,7 @@ export const PATIENCE: readonly Mutant[] = [
     killer: {
       harness: "test",
       file: SOCKETS,
-      name: "a waiting write and a watch leave a node that is cut off",
+      name: "a client that only watches leaves a node that is cut off, or frozen",
     },
   },
   {
