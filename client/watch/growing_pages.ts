@@ -12,6 +12,8 @@ import { rawOf } from "../wire/raw_json.ts";
 const PAGE_SIZE_DEFAULT = 100;
 /** A node ends a page with the entry that brings it to 1 MiB, and that entry may be as large. */
 const PAGE_BYTES_MAX = 2 * 2 ** 20;
+/** The size up to which pages grow. Larger ones save little, and take long if the link turns slow. */
+const GROWN_BYTES_MAX = 256 * 2 ** 10;
 /** The least length of an entry's JSON, without its key and value. */
 const ENTRY_BYTES_MIN = 64;
 
@@ -39,9 +41,11 @@ export function growingPages(listPage: Kv["listPage"], client: PageTiming): Kv["
       hasTimedOut = page === null;
     }
     page ??= await listPage(options);
-    const msPerByte = (client.timers.nowMs() - startMs) / bytesOf(page);
+    const bytes = bytesOf(page);
+    const msPerByte = (client.timers.nowMs() - startMs) / bytes;
     const isFast = msPerByte * PAGE_BYTES_MAX <= timeoutMs / 2;
-    limit = isFast ? Math.min(2 * page.items.length, PAGE_SIZE_MAX) : PAGE_SIZE_DEFAULT;
+    const grown = Math.floor(page.items.length * Math.min(2, GROWN_BYTES_MAX / bytes));
+    limit = isFast ? Math.min(grown, PAGE_SIZE_MAX) : PAGE_SIZE_DEFAULT;
     return page;
   };
 }

@@ -106,6 +106,20 @@ for (const transport of TRANSPORTS) {
       assertEquals(await Array.fromAsync(entries, ({ key }) => key), keys.slice(1));
       assertEquals(limits.filter(Boolean), [200]);
     }));
+
+  heavy.test(`${transport}: a list outlasts a link that turns slow after its pages have grown`, () =>
+    withStore(async (store) => {
+      const keys = await fill(store, [100, 100, 100, ...Array(11).fill(1_000)]);
+      const program = store.program({}, transport);
+      await program.kv.count();
+      const listed: string[] = [];
+      for await (const { key } of program.kv.list()) {
+        if (listed.push(key) === 700) {
+          store.site.network.throttle(program.process.address, SLOW_BITS_PER_SECOND);
+        }
+      }
+      assertEquals(listed, keys);
+    }));
 }
 
 heavy.test("pages double until they are full", () =>
