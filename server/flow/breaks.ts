@@ -40,10 +40,10 @@ export class Breaks {
 
   /** Lets empty turns pass. A timer would never ring in a test that mocks `setTimeout`. */
   async #pause(startMs: number): Promise<void> {
-    let turns = 0;
-    do await new Promise<void>((resolve) => this.#loop.afterTurn(resolve)); while (
-      ++turns < POLL_TURNS && this.#loop.nowMs() < startMs + BUSY_MS_MAX
-    );
+    for (let turns = 0; turns < POLL_TURNS; turns++) {
+      await new Promise<void>((resolve) => this.#loop.afterTurn(resolve));
+      if (this.#loop.nowMs() >= startMs + BUSY_MS_MAX) break;
+    }
     this.#break = null;
     this.#busySinceMs = this.#loop.nowMs();
   }

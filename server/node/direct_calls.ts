@@ -91,8 +91,9 @@ export class DirectCalls {
     if (fields.requestId !== undefined && requestIdOf(fields.requestId) === "") return null;
     try {
       if (body === undefined) return operation.parseCall(fields, this.#services);
+      if (body.length > SMALL_REQUEST_BYTES) return null;
       const input = new JsonInput(body);
-      if (body.length > SMALL_REQUEST_BYTES || !input.readSlice()) return null;
+      if (!input.readSlice()) return null;
       input.checkComplete(input.result, operation.failures);
       return operation.parseCall(Object.assign(fieldsOf(input.result), fields), this.#services);
     } catch {
