@@ -152,7 +152,8 @@ function urlsOf(machines: Iterable<Machine>): readonly string[] {
 
 async function countersOf(kind: typeof INTERFACES[number], program: Program): Promise<Counters> {
   if (kind === "Deno KV") {
-    const kv = await openKv({ ...connectOptionsOf(program), discover: false, database: "slow" });
+    const options = connectOptionsOf(program, program.prng.pick(["HTTP", "WebSocket"] as const));
+    const kv = await openKv({ ...options, discover: false, database: "slow" });
     return {
       add: (key) => kv.atomic().sum([key], 1n).commit(),
       read: async (key) => Number((await kv.get<{ value: bigint }>([key])).value?.value ?? 0),
