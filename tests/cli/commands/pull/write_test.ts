@@ -52,7 +52,7 @@ Deno.test("a reload is recorded before the first rename, and no signal ends the 
   using folder = folderOf({ a: "old", b: "old" });
   for (const name of ["a", "b"]) Deno.chmodSync(`${folder.path}/${name}`, 0o640);
   const { plan, options, own, stop } = planned(folder.path, ["a", "b"]);
-  const mode = modeOf(`${folder.path}/a`);
+  const mode = IS_WINDOWS ? modeOf(`${folder.path}/a`) : 0o640;
   let modes: number[] = [];
   own.markReload = () => {
     const files = filesIn(folder.path);
