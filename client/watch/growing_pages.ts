@@ -13,7 +13,7 @@ const PAGE_SIZE_DEFAULT = 100;
 /** A node ends a page with the entry that brings it to 1 MiB, and that entry may be as large. */
 const PAGE_BYTES_MAX = 2 * 2 ** 20;
 /** The size up to which pages grow. Larger ones save little, and take long if the link turns slow. */
-const GROWN_BYTES_MAX = 256 * 2 ** 10;
+const GROWN_BYTES_MAX = 262_144;
 /** The least length of an entry's JSON, without its key and value. */
 const ENTRY_BYTES_MIN = 64;
 
@@ -30,22 +30,22 @@ export interface PageTiming {
  */
 export function growingPages(listPage: Kv["listPage"], client: PageTiming): Kv["listPage"] {
   let limit = PAGE_SIZE_DEFAULT;
-  let hasTimedOut = false;
+  let limitMax = PAGE_SIZE_MAX;
   return async (options = {}) => {
     // Nodes and proxies have time limits of their own, however long the program waits.
     const timeoutMs = Math.min(timeoutMsOf(options, client.timeoutMs), TIMEOUT_MS_DEFAULT);
     const startMs = client.timers.nowMs();
-    let page: ListPage | null = null;
-    if (limit > PAGE_SIZE_DEFAULT && !hasTimedOut) {
+    let page: ListPage | null | undefined;
+    if (limit > PAGE_SIZE_DEFAULT) {
       page = await orNull("timeout", listPage({ ...options, limit, timeoutMs }));
-      hasTimedOut = page === null;
+      if (!page) limitMax = PAGE_SIZE_DEFAULT;
     }
     page ??= await listPage(options);
     const bytes = bytesOf(page);
+    const grown = Math.floor(page.items.length * Math.min(2, GROWN_BYTES_MAX / bytes));
     const msPerByte = (client.timers.nowMs() - startMs) / bytes;
     const isFast = msPerByte * PAGE_BYTES_MAX <= timeoutMs / 2;
-    const grown = Math.floor(page.items.length * Math.min(2, GROWN_BYTES_MAX / bytes));
-    limit = isFast ? Math.min(grown, PAGE_SIZE_MAX) : PAGE_SIZE_DEFAULT;
+    limit = isFast ? Math.min(grown, limitMax) : PAGE_SIZE_DEFAULT;
     return page;
   };
 }
