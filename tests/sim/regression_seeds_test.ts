@@ -12,7 +12,7 @@ const SEEDS: readonly (readonly [SimulatorName, readonly number[]])[] = [
     30343, 103392, 900064, 900163,
   ]],
   ["nodes", [951, 50574, 7620070, 9200155, 9910007, 10400096]],
-  ["liveness", [8700002, 8700004, 9100220, 9200081]],
+  ["liveness", [8700002, 8700004, 9100220, 9200081, 10500094]],
 ];
 
 for (const [simulator, seeds] of SEEDS) {

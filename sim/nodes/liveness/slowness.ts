@@ -104,11 +104,12 @@ export class Slowness {
   }
 
   /**
-   * Ends all faults, and waits for the slow syncs that are still in progress on `bad-disk`
-   * machines.
+   * Ends all faults, and waits for the slow syncs that are still in progress. A leader whose
+   * last slow sync outlasts those of its followers rightly steps down.
    */
   async end(): Promise<void> {
-    const syncsMs = this.machinesWith("bad-disk").map(({ drive }) => drive.syncMs);
+    const syncsMs = Array.from(this.#site.members, ({ drive }) => drive.syncMs)
+      .filter(Number.isFinite);
     this.#site.calm();
     await this.#site.world.sleep(1.5 * Math.max(0, ...syncsMs));
   }
