@@ -93,14 +93,24 @@ class Round {
       const check = await UndoCheck.begin(invocation, client);
       const { phases } = await forecastOf(plan, { client, check });
       await this.#pause();
-      const interrupt = () => context.stop("interrupt");
-      if (isInterrupted) this.#job.site.world.queue.after(this.#job.prng.between(5, 60), interrupt);
+      if (isInterrupted) this.#interruptWrites(context);
       return await new SyncWriter(invocation, { client, plan }).write(phases).catch((error) => {
         if (!(error instanceof CommandFailure || error instanceof KvError)) throw error;
         return /asked to stop/.test(error.message) ? "interrupted" : error.code;
       });
     });
     return { goal, result: result instanceof Failure ? result.code : result };
+  }
+
+  /** Presses Ctrl-C soon after the sync has begun to listen for it. An earlier one would reach nobody. */
+  #interruptWrites(context: FakeSurroundings): void {
+    const { site: { world }, prng } = this.#job;
+    const delayMs = prng.logUniform(1, 60);
+    const onStop = context.onStop.bind(context);
+    context.onStop = (stop) => {
+      world.queue.after(delayMs, () => context.stop("interrupt"));
+      return onStop(stop);
+    };
   }
 
   /** Writes keys that a sync leaves alone, and in a race also those of its source, and new ones. */
