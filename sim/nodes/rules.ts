@@ -137,6 +137,7 @@ export const MARKS = [
   "a listener dies with a message",
   "a message uses up its attempts",
   "a program with one kind of call outlives its node",
+  "a direct call succeeds",
   "a fleet is listed and current",
   "a registration undoes an edit",
   "a mirror and a registration outlive their store",

@@ -12,6 +12,7 @@
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import { checkAgreement, checkRestored, readWrittenOnce } from "./checks/agreement.ts";
 import { CLOCK_JUMP } from "./checks/clocks.ts";
+import { EMBEDDED } from "./clients/embedded.ts";
 import { FAILOVERS, startSpecialists } from "./clients/failover.ts";
 import { FLEET, Fleet } from "./clients/fleet.ts";
 import { OPTIONAL_WORKLOADS, VirtualLoad } from "./clients/load.ts";
@@ -64,6 +65,7 @@ export const FEATURES: readonly Feature[] = [
   ...OPTIONAL_WORKLOADS,
   ...FAILOVERS,
   FLEET,
+  EMBEDDED,
   SLOW_CATCH_UP,
 ];
 

@@ -23,6 +23,7 @@ import { PROTOCOLS, User } from "../workloads/user.ts";
 import { HttpClient } from "../world/fetch.ts";
 import { Process } from "../world/process.ts";
 import { stackOf } from "../world/world.ts";
+import { directWayOf, EMBEDDED } from "./embedded.ts";
 import { EtcdClient } from "./etcd_client.ts";
 import { connectOptionsOf } from "./native_client.ts";
 import { withNodeChecks } from "./node_checks.ts";
@@ -70,7 +71,10 @@ export class VirtualUser extends User {
     const prng = world.prngFor(options.name);
     const hosts = endpoints.map((url) => new URL(url).hostname);
     const transport = prng.pick(["HTTP", "WebSocket"] as const)!;
-    const name = `${options.name} (${protocol === "native" ? transport : protocol} at ${hosts})`;
+    const isEmbedded = site.plan.faults.includes(EMBEDDED.name) && endpoints.length === 1 &&
+      !discover;
+    const way = isEmbedded ? "direct" : transport;
+    const name = `${options.name} (${protocol === "native" ? way : protocol} at ${hosts})`;
     const process = new LoyalProcess(site, prng.pick(USER_ADDRESSES)!);
     process.mayDial = (to) => {
       if (!discover && !hosts.includes(to)) world.fail("failover", `${name} discovers ${to}`);
@@ -78,7 +82,11 @@ export class VirtualUser extends User {
     };
     const program = { ...options, network, process, prng };
     super({
-      connect: { ...connectOptionsOf(program, transport), discover },
+      connect: {
+        ...connectOptionsOf(program, transport),
+        ...isEmbedded ? { direct: directWayOf(site, program) } : {},
+        discover,
+      },
       fetch: new HttpClient(network, process, "pooled").fetch,
       draw: new Draw(Math.floor(prng.between(0, 2 ** 32)), { isSmall: true }),
       hit: (mark) => world.hit(mark),

@@ -82,7 +82,7 @@ export class User implements AsyncDisposable {
     const untilDeath: Fetch = (url, init) =>
       death.aborted ? Promise.resolve(new Response("", { status: 400 })) : send(url, init);
     const { tls: _tls, fetchOnce: _fetchOnce, ...shared } = this.options.connect;
-    const connect = { ...shared, fetch: untilDeath, webSocket: false as const };
+    const connect = { ...shared, fetch: untilDeath, webSocket: false as const, direct: undefined };
     return new User({ ...this.options, connect, protocol: PROTOCOLS.native });
   }
 

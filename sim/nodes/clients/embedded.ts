@@ -1,0 +1,35 @@
+// Lets a user call its only node without a connection, as a program does that embeds the node.
+//
+// The user keeps a process of its own, so that the checks learn the outcomes of its calls. To that
+// user, a node that dies during a call is one that does not respond. A call that the node declines,
+// or that finds no node, goes over HTTP.
+
+import { type DirectChannel, directChannel } from "@raftkv/client/direct/internal";
+import type { Feature } from "../plan.ts";
+import type { VirtualCluster } from "../site/virtual_cluster.ts";
+import { destinationOf } from "./node_checks.ts";
+import type { Program } from "./store_client.ts";
+
+/** The entry by which the plan of a run enables such users. */
+export const EMBEDDED: Feature = {
+  name: "embedded",
+  what: "clients of a single node call it directly, as its own program does",
+  share: 0.25,
+};
+
+/** Returns the option `direct` for the clients of a program. */
+export function directWayOf(site: VirtualCluster, program: Program): DirectChannel {
+  return directChannel((request) => {
+    const destination = destinationOf(site, program);
+    if (destination === null || destination.machine.isStray) return Promise.resolve(null);
+    const { node, process } = destination.run;
+    program.process.reached.add(process);
+    return new Promise((resolve, reject) =>
+      process.after(0, () =>
+        node!.api.sendDirect!(request).then((response) => {
+          if (typeof response?.content === "string") site.world.hit("a direct call succeeds");
+          program.process.after(0, () => resolve(response));
+        }, reject))
+    );
+  });
+}
