@@ -11,7 +11,7 @@ import { Breaks, SMALL_REQUEST_BYTES } from "../flow/mod.ts";
 import { fieldsOf, JsonInput } from "../json/json_input.ts";
 import type { MessageOperation } from "../operations/operation.ts";
 import { apiErrorOf, failureBody } from "../service/calls/error_response.ts";
-import { type ReadCall, type ServiceCall, start } from "../service/calls/service_call.ts";
+import { execute, type ReadCall, type ServiceCall } from "../service/calls/service_call.ts";
 import type { Services } from "../service/services.ts";
 import { finishSteps, runSteps } from "../steps.ts";
 
@@ -101,7 +101,7 @@ export class DirectCalls {
     }
   }
 
-  #execute(
+  async #execute(
     call: ServiceCall,
     { op, fields, token }: DirectRequest,
   ): Promise<DirectResponse["content"]> {
@@ -112,27 +112,20 @@ export class DirectCalls {
     const route = monitor.route(specOf(op).method, specOf(op).path);
     const observation = route.begin(caller);
     monitor.clients.onRequest(caller);
-    let revision: number | undefined;
-    const end = (status: number) =>
-      route.end(observation, status, revision ?? service.events.revision);
-    return new Promise<string>((resolve, reject) =>
-      start(service, call.kind === "read" ? withWholeText(call) : call, {
-        caller,
-        reject,
-        resolve({ json, revision: reflected }) {
-          revision = reflected;
-          resolve(typeof json === "string" ? json : runSteps(json, { scheduler, hasBegun: true }));
-        },
-      })
-    ).then((json) => {
-      end(200);
-      return json;
-    }, (thrown) => {
+    try {
+      const paced = call.kind === "read" ? withWholeText(call) : call;
+      const { result: { json, revision } } = await execute(service, paced, caller);
+      const text = typeof json === "string"
+        ? json
+        : await runSteps(json, { scheduler, hasBegun: true });
+      route.end(observation, 200, revision ?? service.events.revision);
+      return text;
+    } catch (thrown) {
       const failure = apiErrorOf(thrown);
       if (failure.code === "internal") this.#options.onInternalError(thrown);
-      end(FAILURES[failure.code].status);
+      route.end(observation, FAILURES[failure.code].status, service.events.revision);
       return failureBody(failure).error;
-    });
+    }
   }
 }
 
