@@ -26,6 +26,8 @@ export type ConnectionsContext = Pick<
 
 /** The channels of one client. */
 export class Connections {
+  /** The last time at which a part of a large message has arrived on a socket. */
+  lastPartMs = -Infinity;
   readonly #context: ChannelContext;
   readonly #timers: Timers;
   /** The first channel of an endpoint carries its requests, and further ones only watches. */
@@ -42,6 +44,7 @@ export class Connections {
       ...transport,
       ...context,
       onChange: () => this.#onChange(),
+      onPart: () => this.lastPartMs = context.timers.nowMs(),
       closeSpares: () => this.#channels.forEach((channel) => channel.closeSpare()),
     };
     this.#timers = context.timers;

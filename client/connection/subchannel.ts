@@ -15,6 +15,8 @@ export interface SubchannelContext {
   readonly timers: Timers;
   /** Called when a node announces a new leader, new members or the id of its store. */
   readonly onAnnounced: (endpoint: string, from: ResponseSource) => void;
+  /** Called when a part of a large message has arrived, if the socket reports that. */
+  readonly onPart: () => void;
   /** Called at least when the socket has opened, ended, become busy or idle, or been heard after a silence. */
   readonly onChange: () => void;
 }
@@ -164,6 +166,7 @@ export class Subchannel {
   #onFrame(frame: unknown): void {
     if (this.#state.kind === "closed") return;
     this.#heardMs = this.#context.timers.nowMs();
+    if (frame === undefined) this.#context.onPart();
     this.socket.receive(frame, (message) => this.#onNotice(message));
     this.#owedMs = this.socket.requests.size > 0 ? this.#heardMs : null;
     const hasHello = this.#ledMs !== null;

@@ -1,6 +1,7 @@
 // Chooses the size of a list's pages if the program has not. Large pages save round trips, but may
 // miss the timeout on a slow link.
 
+import type { Connections } from "../connection/connections.ts";
 import type { Kv, ListPage } from "../kv.ts";
 import { orNull } from "../kv_error.ts";
 import { PAGE_SIZE_MAX } from "../options.ts";
@@ -17,10 +18,11 @@ const GROWN_BYTES_MAX = 262_144;
 /** The least length of an entry's JSON, without its key and value. */
 const ENTRY_BYTES_MIN = 64;
 
-/** The clock of a client, and the time limit of its requests. */
+/** The clock of a client, the time limit of its requests, and the progress of its responses. */
 export interface PageTiming {
   readonly timers: Timers;
   readonly timeoutMs: number;
+  readonly connections: Pick<Connections, "lastPartMs">;
 }
 
 /**
@@ -32,13 +34,19 @@ export function growingPages(listPage: Kv["listPage"], client: PageTiming): Kv["
   let limit = PAGE_SIZE_DEFAULT;
   let limitMax = PAGE_SIZE_MAX;
   return async (options = {}) => {
+    const allowedMs = timeoutMsOf(options, client.timeoutMs);
     // Nodes and proxies have time limits of their own, however long the program waits.
-    const timeoutMs = Math.min(timeoutMsOf(options, client.timeoutMs), TIMEOUT_MS_DEFAULT);
+    const timeoutMs = Math.min(allowedMs, TIMEOUT_MS_DEFAULT);
     const startMs = client.timers.nowMs();
-    let page: ListPage | null | undefined;
-    if (limit > PAGE_SIZE_DEFAULT) {
-      page = await orNull("timeout", listPage({ ...options, limit, timeoutMs }));
-      if (!page) limitMax = PAGE_SIZE_DEFAULT;
+    let page = limit > PAGE_SIZE_DEFAULT
+      ? await orNull("timeout", listPage({ ...options, limit, timeoutMs }))
+      : undefined;
+    if (page === null) {
+      limitMax = PAGE_SIZE_DEFAULT;
+      // The small page waits behind the rest of the large one, so it gets the time of as many pages.
+      if (client.connections.lastPartMs > startMs) {
+        options = { ...options, timeoutMs: allowedMs * limit / PAGE_SIZE_DEFAULT };
+      }
     }
     page ??= await listPage(options);
     const bytes = bytesOf(page);

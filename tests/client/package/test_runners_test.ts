@@ -15,7 +15,7 @@ Deno.test("a socket sends a request although queueMicrotask is replaced", async 
     close() {},
     addEventListener() {},
   });
-  const context = { open, timers, onAnnounced() {}, onChange() {} };
+  const context = { open, timers, onAnnounced() {}, onPart() {}, onChange() {} };
   const { socket } = new Subchannel("http://n1.test", context);
   const { queueMicrotask } = globalThis;
   globalThis.queueMicrotask = () => {};

@@ -1,7 +1,8 @@
 // The pages of a list grow only where that is safe, at real nodes in virtual time.
 
 import { assertEquals, assertRejects } from "@std/assert";
-import { type Kv, KvError, type ListOptions, put } from "@raftkv/client";
+import { type Kv, KvError, type ListOptions, put, type SocketLike } from "@raftkv/client";
+import { VirtualWebSocket } from "../../../sim/nodes/world/web_socket.ts";
 import { TRANSPORTS } from "../../support/client/fake_network.ts";
 import {
   storeTest,
@@ -121,6 +122,41 @@ for (const transport of TRANSPORTS) {
       assertEquals(listed, keys);
     }));
 }
+
+/** Adds the events without data by which the client's own socket reports the parts of a message. */
+function reportingParts(socket: VirtualWebSocket): SocketLike {
+  return {
+    send: (text) => socket.send(text),
+    close: (code) => socket.close(code),
+    addEventListener(type: string, listener: (event: { readonly data: unknown }) => void) {
+      socket.addEventListener(type, listener);
+      if (type !== "message") return;
+      let reads = 0;
+      socket.addEventListener(type, () => reads = 0);
+      socket.on("read", () => reads++ > 0 && listener({ data: undefined }));
+    },
+  };
+}
+
+heavy.test("a small page waits for the rest of a large one that has timed out", () =>
+  withStore(async (store) => {
+    const keys = await fill(store, [...Array(15).fill(10), ...Array(10).fill(1_000)]);
+    const { network } = store.site;
+    const program: VirtualProgram = store.program({
+      webSocket: (url, protocol) =>
+        reportingParts(new VirtualWebSocket(network, program.process, { url, protocol })),
+    });
+    await program.kv.count();
+    const limits = recordLimits(program);
+    const listed: string[] = [];
+    for await (const { key } of program.kv.list()) {
+      if (listed.push(key) === 1_500) {
+        network.throttle(program.process.address, SLOW_BITS_PER_SECOND);
+      }
+    }
+    assertEquals(listed, keys);
+    assertEquals(limits.filter(Boolean), [200, 400, 800, 1_000]);
+  }));
 
 heavy.test("pages double until they are full", () =>
   withStore(async (store) => {
