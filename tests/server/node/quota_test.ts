@@ -3,6 +3,7 @@
 import {
   assert,
   assertEquals,
+  assertLess,
   assertLessOrEqual,
   assertRejects,
   assertStringIncludes,
@@ -122,6 +123,18 @@ Deno.test("a store above its quota opens, and grows again under a larger one", a
   await using kv = await open(4 * MIB);
   // A larger quota holds once the leader has committed it.
   await until("the new quota", async () => (await kv.status()).memory?.quotaBytes === 4 * MIB);
+  await kv.put("a", 1);
+});
+
+Deno.test("a sole member that was full opens with its larger quota in force", async () => {
+  using directory = new TemporaryDirectory();
+  {
+    await using kv = await RaftKV.open({ directory: directory.path, quotaBytes: MIB });
+    assertLess(await fill(kv), 130);
+  }
+  await using kv = await RaftKV.open({ directory: directory.path, quotaBytes: 4 * MIB });
+  assert(await kv.get("fill/0"));
+  assertEquals((await kv.status()).memory?.quotaBytes, 4 * MIB);
   await kv.put("a", 1);
 });
 
