@@ -1,16 +1,19 @@
 // The start and the end of a mirror or a registration.
 
 import type { Outcome } from "@raftkv/core/api";
+import type { Connections } from "../connection/connections.ts";
 import { KvError, withCause } from "../kv_error.ts";
 import { causeOf, NO_LEADER, type Reporter } from "../request/reporter.ts";
 import { type RequestOptions, TIMEOUT_MS_DEFAULT, timeoutMsOf } from "../request_options.ts";
 import { onAbort, RequestScope } from "../time/request_scope.ts";
-import type { PageTiming } from "./growing_pages.ts";
 import type { WatcherContext } from "./watcher.ts";
 
 /** The parts of a client that mirrors and registrations use. */
-export interface LifecycleContext
-  extends WatcherContext, PageTiming, Pick<Reporter, "report" | "warn"> {
+export interface LifecycleContext extends WatcherContext, Pick<Reporter, "report" | "warn"> {
+  /** The time limit of the client's requests. */
+  readonly timeoutMs: number;
+  /** Shows a list whether a large page is still arriving. */
+  readonly connections: Pick<Connections, "lastPartMs">;
   /** Returns the reason why requests are being retried. */
   readonly obstacle: () => Error | undefined;
 }
