@@ -3,6 +3,7 @@
 export const IS_WINDOWS: boolean = Deno.build.os === "windows";
 
 const REASONS = {
+  closeAtKill: "Wine sometimes keeps the socket of a killed process open",
   links: "Wine has no symbolic links, and Windows only with a privilege",
   modes: "Windows has no file modes",
   partialWrites: "a socket of Windows takes a write of any size at once",

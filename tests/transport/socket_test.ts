@@ -8,6 +8,7 @@ import { IGNORE_EVENTS } from "../../transport/peer_socket.ts";
 import { listenNative, listenWs, type LoopbackNode, startNode } from "./loopback.ts";
 import { nodeId } from "./virtual.ts";
 import { Ports } from "../support/harness/ports.ts";
+import { unlessWindows } from "../support/windows.ts";
 
 const A = nodeId("a");
 const B = nodeId("b");
@@ -56,7 +57,8 @@ Deno.test("a dialed socket turns Nagle's algorithm off", async () => {
 });
 
 for (const [role, victim, survivor] of [["acceptor", B, A], ["dialer", A, B]] as const) {
-  Deno.test(`a killed ${role} is detected by its socket, not by its silence`, async () => {
+  const name = `a killed ${role} is detected by its socket, not by its silence`;
+  unlessWindows("closeAtKill").test(name, async () => {
     const log = new EventLog();
     const node = await startNode(survivor, { events: log });
     const child = new Deno.Command(Deno.execPath(), {
