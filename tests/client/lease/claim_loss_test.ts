@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
 import { type Claim, ClaimLostError, type Client, connect } from "@raftkv/client";
-import { RaftKV } from "@raftkv/embed";
+import { type EmbeddedKv, RaftKV } from "@raftkv/embed";
 import { until } from "../../support/harness/until.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 import { clientOf, type Intercept, refusal } from "../../support/client/intercepted_client.ts";
@@ -25,6 +25,22 @@ async function lossOf({ signal }: Claim): Promise<ClaimLostError["kind"]> {
   await until("the loss", () => signal.aborted);
   assertInstanceOf(signal.reason, ClaimLostError);
   return signal.reason.kind;
+}
+
+/**
+ * Returns a client in virtual time. Its requests get a minute at the node, whose clock is real: the
+ * retry after a timeout would wait for time that never passes.
+ */
+function clientAt(
+  store: EmbeddedKv,
+  { time, intercept = (_, send) => send() }: { time: VirtualTime; intercept?: Intercept },
+): Client {
+  const send = (url: string, init: RequestInit) =>
+    store.node.fetch(new Request(url.replace(/\btimeout=\w+/, "timeout=60s"), init));
+  return clientOf(store, {
+    timers: time,
+    fetch: (url, init) => intercept(url, () => send(url, init)),
+  });
 }
 
 /** Returns an interceptor that keeps every watch from starting. */
@@ -55,7 +71,7 @@ Deno.test("a revoked lease is told apart from a deleted key", async () => {
   await using store = await RaftKV.open(PATIENT);
   for (const [kind, steal] of THEFTS) {
     const time = new VirtualTime();
-    await using kv = clientOf(store, { timers: time });
+    await using kv = clientAt(store, { time });
     await using lock = await kv.lock("a", LONG);
     await steal(store, lock.key);
     await time.pass(100);
@@ -74,7 +90,7 @@ Deno.test("a leader that publishes a new value under its lease stays the leader"
 Deno.test("a holder learns of a deletion that was compacted before its watch began", async () => {
   await using store = await RaftKV.open(PATIENT);
   const time = new VirtualTime();
-  await using kv = clientOf(store, { timers: time });
+  await using kv = clientAt(store, { time });
   const lock = await kv.lock("a", LONG);
   await store.delete(lock.key);
   await store.put("later", 1);
@@ -86,7 +102,7 @@ Deno.test("a holder learns of a deletion that was compacted before its watch beg
 Deno.test("a holder without a working watch learns of a loss at its next renewal", async () => {
   await using store = await RaftKV.open(PATIENT);
   const time = new VirtualTime();
-  await using kv = clientOf(store, { timers: time, intercept: noWatches });
+  await using kv = clientAt(store, { time, intercept: noWatches });
   const lock = await kv.lock("a", LONG);
   await store.delete(lock.key);
   await time.pass(1_200_000);
@@ -113,7 +129,7 @@ Deno.test("a short lock opens no watch, and many locks share one", async () => {
       watches++;
       return send();
     };
-    await using kv = clientOf(store, { timers: time, intercept });
+    await using kv = clientAt(store, { time, intercept });
     await kv.withLock("short", () => {}, LONG);
     const names = Array.from({ length: 10 }, (_, at) => `${at}`);
     const locks = [];
