@@ -30,6 +30,9 @@ const OUTSIDE_NAMESPACES: readonly string[] = [
   ...["namespace", "close"],
 ];
 
+/** The names that the cases give to clients and views. */
+const CLIENTS: readonly string[] = ["kv", "root", "team"];
+
 function unusedClient(): ConnectedClient {
   return connect({ endpoints: ["http://n1.test"], fetch: () => Promise.reject(new TypeError()) });
 }
@@ -41,14 +44,24 @@ function methodsOf(object: object): string[] {
     );
 }
 
-/** Returns the methods that none of the cases calls. */
+/** Returns the methods of an object that no case calls on one of the receivers. */
 function uncalled(
-  methods: readonly string[],
-  cases: readonly { readonly run: unknown }[],
+  object: object,
+  { cases, receivers = CLIENTS }: {
+    readonly cases: readonly { readonly run: unknown }[];
+    readonly receivers?: readonly string[];
+  },
 ): string[] {
   const source = cases.map(({ run }) => String(run)).join();
-  return methods.filter((name) => !source.includes(`.${name}(`));
+  return methodsOf(object)
+    .filter((name) => !receivers.some((receiver) => source.includes(`${receiver}.${name}(`)));
 }
+
+Deno.test("a call of another object's method with the same name is no case", () => {
+  const client = { get() {}, exists() {} };
+  const run = (kv: typeof client, condition: typeof client) => [kv.get(), condition.exists()];
+  assertEquals(uncalled(client, { cases: [{ run }] }), ["exists"]);
+});
 
 Deno.test("each operation has a method of the client", async () => {
   await using kv = unusedClient();
@@ -71,17 +84,18 @@ Deno.test("each method of the client is in the view of a namespace, or is left o
 
 Deno.test("each method of the client has a case in the contract", async () => {
   await using kv = unusedClient();
+  const cases = [...CASES, ...CLIENT_CASES, ...OPERATOR_CASES];
   assertEquals(
-    uncalled([kv, kv.auth].flatMap(methodsOf), [...CASES, ...CLIENT_CASES, ...OPERATOR_CASES]),
+    [...uncalled(kv, { cases }), ...uncalled(kv.auth, { cases, receivers: ["auth"] })],
     [],
-    "Add a case to tests/client/contract/client_cases.ts, or to operator_cases.ts",
+    "Call it on `kv` in a case of tests/client/contract/client_cases.ts, or of operator_cases.ts",
   );
 });
 
 Deno.test("each method of a view has a case that runs in a namespace", async () => {
   await using kv = unusedClient();
   assertEquals(
-    uncalled(methodsOf(kv.namespace("shop")), [...CASES, ...PROGRAM_CASES]),
+    uncalled(kv.namespace("shop"), { cases: [...CASES, ...PROGRAM_CASES] }),
     // The case that runs the others in a namespace calls it at its end.
     ["deletePrefix"],
     "Add a case to PROGRAM_CASES in tests/client/contract/client_cases.ts",
