@@ -3,7 +3,7 @@
 // The view translates the basic requests and the messages of watches. Lists, updates, mirrors,
 // registrations and collections run on top of those, as they do in the plain client.
 
-import type { Client, Namespace } from "../client.ts";
+import type { ConnectedClient, Namespace } from "../client.ts";
 import { Collection } from "../collection/collection.ts";
 import { type OpenWatch, WatchBroken } from "../connection/watch_stream.ts";
 import { KvError } from "../kv_error.ts";
@@ -24,7 +24,7 @@ import { Translation } from "./translation.ts";
 
 /** The parts of a client that its views share. */
 export interface ViewContext extends ClaimContext {
-  readonly kv: Client;
+  readonly kv: Omit<ConnectedClient, "namespace">;
   readonly requester: Requester;
   readonly leases: Leases;
   readonly updater: Updater;

@@ -19,8 +19,9 @@
 //    codes beyond those of common fields. `call` returns a `readCall`, `writeCall` or `txnCall`.
 // 3. In client/client.ts, declare the method in `ConnectedClient` with an example, and add it to
 //    `plainMethods`. Leave `Client` and `Kv` as they are, since users implement those interfaces.
-// 4. If programs use it on their keys, add it to `Namespace` there, and translate its keys in
-//    client/namespace/view.ts. Otherwise list it in tests/client/contract/completeness_test.ts.
+// 4. If programs use it on their keys, add it to `Namespace` there, translate its keys in
+//    client/namespace/view.ts, and add it to tests/client/namespace/wrong_arguments_test.ts.
+//    Otherwise list it in tests/client/contract/completeness_test.ts.
 // 5. Test what it does by a case in tests/client/contract/client_cases.ts: in `PROGRAM_CASES` if
 //    namespaces have it. A case that needs a cluster or a token goes into operator_cases.ts.
 // 6. Add its most expensive request to bench/isolation/cases.ts. In tests/server/, add values of
