@@ -9,6 +9,9 @@ import { Load } from "./load.ts";
 import type { ServedNode } from "../support/harness/processes/served_node.ts";
 import { until } from "../support/harness/until.ts";
 
+/** The number of each node's last reports that a failure shows. */
+const REPORTS_SHOWN = 5;
+
 /** Options of the rounds. */
 export interface KillOptions {
   readonly rounds: number;
@@ -55,7 +58,10 @@ export async function killRounds(options: KillOptions): Promise<void> {
       const kinds = options.churn === true ? CHURN_KINDS : [null];
       const churn = kinds[stages++ % kinds.length] ?? null;
       const stage = { cluster, loads, prefix: `${victim}-${round}`, victim, churn, options };
-      options.onKill?.({ round, victim, churn, ...await killOnce(stage) });
+      const effects = await killOnce(stage).catch((cause) => {
+        throw new Error(describeFailure(stage), { cause });
+      });
+      options.onKill?.({ round, victim, churn, ...effects });
     }
   }
   await verify(cluster, { loads, writes: 2 * options.rounds * options.writes });
@@ -94,6 +100,16 @@ async function killOnce(
   await verify(cluster, { loads: [load], writes: before - 1 + writes });
   if (flipped !== null) await repaired(cluster, flipped.node);
   return { writes, writeMs, electionMs, gapMs: load.gapMsMax, flipped };
+}
+
+/** Names the kill that failed, and the state of each node. A client's error tells neither. */
+function describeFailure({ cluster, prefix, churn }: Stage): string {
+  const nodes = cluster.nodes.flatMap(({ id, url, isRunning, hasEnded, heard }) => [
+    `${id} (${url}) ${hasEnded ? "has ended by itself" : isRunning ? "runs" : "was killed"}`,
+    ...heard.slice(-REPORTS_SHOWN).map(({ report }) => `  ${JSON.stringify(report)}`),
+  ]);
+  const change = churn === null ? "" : ` during "${churn}"`;
+  return [`The kill "${prefix}" failed${change}`, ...nodes].join("\n");
 }
 
 async function killLeader(cluster: Cluster): Promise<number> {
