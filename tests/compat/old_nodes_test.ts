@@ -1,4 +1,4 @@
-// Today's clients at nodes of the last release, whose sockets do not carry Deno KV.
+// Today's clients at nodes of the last release whose sockets do not carry Deno KV.
 
 /// <reference lib="deno.unstable" />
 

@@ -28,6 +28,9 @@ export const SEVENTH_RELEASE = "7b6b5809";
 /** The release that added namespaces, and the checks of `raftkv register`. */
 export const EIGHTH_RELEASE = "92b887b7";
 
+/** The release that added Deno KV calls over the WebSocket, and direct calls to an embedded node. */
+export const NINTH_RELEASE = "0a7fc4dc";
+
 /** The newest cluster version that each release knows, oldest release first. */
 const CLUSTER_VERSIONS: ReadonlyMap<string, number> = new Map([
   [FIRST_RELEASE, 2],
@@ -38,6 +41,7 @@ const CLUSTER_VERSIONS: ReadonlyMap<string, number> = new Map([
   [SIXTH_RELEASE, 10],
   [SEVENTH_RELEASE, 10],
   [EIGHTH_RELEASE, 10],
+  [NINTH_RELEASE, 10],
 ]);
 
 /** All earlier releases, oldest first. */

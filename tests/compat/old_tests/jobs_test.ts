@@ -18,7 +18,7 @@ test("the rule selects as many files as when the release was recorded", () => {
   using directory = new TemporaryDirectory();
   const releases = unpackLastReleases(directory.path);
   const counts = releases.map(({ commit, tests }) => [commit, tests.length]);
-  assertEquals(counts, [["7b6b5809", 248], ["92b887b7", 251]]);
+  assertEquals(counts, [["92b887b7", 251], ["0a7fc4dc", 253]]);
   const { tree, tests } = releases.at(-1)!;
   const alone = selectTests(tree, new Set(borrowedModulesOf(tree)));
   assertEquals(alone, tests, "the gate, which unpacks only the newest release, selects the same");
