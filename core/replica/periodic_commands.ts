@@ -33,7 +33,7 @@ export class PeriodicCommands {
     return this.#machine.maintenance === undefined ? Infinity : this.#dueMs;
   }
 
-  /** Makes the next call due at once, since a member has reported or commands wait for memory. */
+  /** Makes the next call due at once, instead of at the next heartbeat. */
   wake(): void {
     this.#dueMs = -Infinity;
   }
