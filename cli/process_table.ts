@@ -1,8 +1,10 @@
 // Reads `/proc`, which only Linux has, and which Deno opens only for a program with all permissions.
 
 const PERMISSIONS = ["read", "write", "net", "env", "run", "sys", "ffi"] as const;
-const TICKS_PER_SECOND = 100;
 const SIGTERM_BIT = 1 << 14;
+
+/** The unit of the times in `/proc/PID/stat`. */
+export const TICKS_PER_SECOND = 100;
 
 /** The fields of `/proc/PID/stat`. Times are in clock ticks. */
 export interface ProcessStat {
@@ -60,7 +62,7 @@ export function liveProcesses(): ProcessStat[] {
   return pids.flatMap((pid) => processStat(pid) ?? []).filter(({ hasEnded }) => !hasEnded);
 }
 
-/** Returns the time on the clock of `startTicks`; 0 if it cannot be read. */
+/** Returns the uptime; 0 if it cannot be read. In a container, `startTicks` may use another clock. */
 export function nowTicks(): number {
   const uptime = readOrNull(() => Deno.readTextFileSync("/proc/uptime")) ?? "0";
   return parseFloat(uptime) * TICKS_PER_SECOND;

@@ -1,9 +1,11 @@
 // Stops a program that runs under a lock, together with its steps: the processes that it has started.
 
 import { pause } from "../pause.ts";
-import { nowTicks, type ProcessStat, processStat } from "../process_table.ts";
+import { type ProcessStat, processStat } from "../process_table.ts";
 import { onAbort } from "../stop_signal.ts";
 import { identityOf, sendIfSame, trackDescendants } from "./descendants.ts";
+import type { StartClock } from "./start_clock.ts";
+import { StopDelays } from "./stop_delays.ts";
 
 const POLL_MS_MIN = 10;
 const POLL_MS_MAX = 250;
@@ -22,8 +24,9 @@ interface StopOptions {
 
 /** A program and its steps. Where steps cannot be seen, it is the program alone. */
 export class Job {
-  /** Lists the processes, parents first, and remembers them beyond the death of their parents. */
-  readonly scan: () => ProcessStat[];
+  readonly #listProcesses: () => ProcessStat[];
+  readonly #clock: StartClock;
+  readonly #delays = new StopDelays();
   readonly #pid: number;
   readonly #ended = new AbortController();
   /** The identities of the steps that have got SIGTERM. */
@@ -32,15 +35,23 @@ export class Job {
   /** The earliest time at which the first request to stop may have been sent. */
   #stopTicks = Infinity;
 
-  constructor(child: Deno.ChildProcess, mark: string) {
+  constructor(child: Deno.ChildProcess, { mark, clock }: { mark: string; clock: StartClock }) {
     this.#pid = child.pid;
-    this.scan = trackDescendants(child.pid, mark);
+    this.#clock = clock;
+    this.#listProcesses = trackDescendants(child.pid, mark);
     child.status.then(() => this.#ended.abort());
+  }
+
+  /** Lists the processes, parents first, and remembers them beyond the death of their parents. */
+  scan(): ProcessStat[] {
+    const processes = this.#listProcesses();
+    this.#delays.onScan(processes);
+    return processes;
   }
 
   /** Handles a SIGTERM for this process, which the steps in its group may have got too. */
   onSigterm(isForGroup: Promise<boolean>): void {
-    const noticedTicks = nowTicks();
+    const noticedTicks = this.#clock();
     const ownGroup = processStat("self")?.group;
     const members = this.scan().filter(({ group }) => group === ownGroup);
     this.#stopTicks = Math.min(this.#stopTicks, noticedTicks - DELAY_TICKS);
@@ -57,7 +68,7 @@ export class Job {
 
   /** Stops the program, and then the steps that it leaves behind. Resolves when none is left. */
   async stop({ terminate, lost, onLongWait }: StopOptions): Promise<void> {
-    this.#stopTicks = Math.min(this.#stopTicks, nowTicks() - DELAY_TICKS);
+    this.#stopTicks = Math.min(this.#stopTicks, this.#clock() - DELAY_TICKS);
     let processes = this.scan();
     // After a loss, a visible program gets its signal along with its steps.
     if (!lost.aborted || !processes.some(({ pid }) => pid === this.#pid)) terminate();
@@ -72,7 +83,7 @@ export class Job {
       await pause(pollMs, ended.aborted ? new AbortController().signal : ended);
       await this.#groupCheck;
       processes = this.scan();
-      if (ended.aborted || lost.aborted) this.#terminateLeftBehind(processes);
+      if (ended.aborted || lost.aborted) this.#terminateLeftBehind(processes, lost);
       // A suspended process would never act on its signal.
       for (const each of processes) if (each.isSuspended) sendIfSame(each, "SIGCONT");
       emptyScans = ended.aborted && processes.length === 0 ? emptyScans + 1 : 0;
@@ -81,12 +92,15 @@ export class Job {
     clearTimeout(timer);
   }
 
-  #terminateLeftBehind(processes: readonly ProcessStat[]): void {
+  #terminateLeftBehind(processes: readonly ProcessStat[], lost: AbortSignal): void {
     const pids = new Set(processes.map(({ pid }) => pid));
-    for (const each of processes) {
+    const steps = processes.filter((each) => {
       const mayBeCleanUp = each.startTicks >= this.#stopTicks && pids.has(each.parent);
-      if (!mayBeCleanUp && !this.#signalled.has(identityOf(each))) this.#terminate(each);
-    }
+      return !mayBeCleanUp && !this.#signalled.has(identityOf(each));
+    });
+    const times = { nowTicks: this.#clock(), stopTicks: this.#stopTicks };
+    const due = lost.aborted ? steps : this.#delays.due(steps, times);
+    for (const each of due) this.#terminate(each);
   }
 
   #terminate(step: ProcessStat): void {

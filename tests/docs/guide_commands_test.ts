@@ -70,6 +70,11 @@ const ELSEWHERE: readonly (Commands & { readonly by: { file: string; says: strin
     has: "deno run --allow",
     by: { file: "tests/server/embed/permissions_test.ts", says: "deno run --allow" },
   },
+  {
+    document: "docs/guides/coordination.md",
+    has: "long_step &",
+    by: { file: "tests/process/lock_steps_test.ts", says: "guides/coordination.md" },
+  },
 ];
 
 /** A line that starts a program, or sets a variable for one. */

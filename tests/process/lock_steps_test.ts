@@ -17,6 +17,7 @@ const STEP = `trap "echo TERM" TERM; trap "" INT; echo ready $$
   while read -t 0.02 || [ $? -gt 128 ]; do :; done`;
 /** Runs that step. The last command keeps bash from replacing itself. */
 const RUN_STEP = `bash -c "$STEP"; :`;
+const FAKE_UPTIME = new URL("./fake_uptime.ts", import.meta.url);
 
 interface Run {
   readonly command: Program;
@@ -29,12 +30,13 @@ interface Run {
 function withScript(
   script: string,
   check: (run: Run) => Promise<void>,
-  { permissions = ["-A"] } = {},
+  { permissions = ["-A"], uptime = "" } = {},
 ): Promise<void> {
   return withNode(async ({ env, kv }) => {
-    const lock = ["run", "-q", ...permissions, MAIN, "lock", "--ttl=600", "--timeout=60s"];
+    const flags = uptime === "" ? permissions : [...permissions, `--preload=${FAKE_UPTIME}`];
+    const lock = ["run", "-q", ...flags, MAIN, "lock", "--ttl=600", "--timeout=60s"];
     const args = [...lock, "job", "--", "bash", "-c", script, "-", Deno.execPath(), ...lock];
-    const options = { env: { ...env, STEP }, isGroupLeader: true };
+    const options = { env: { ...env, STEP, FAKE_UPTIME: uptime }, isGroupLeader: true };
     const command = new Program(Deno.execPath(), args, options);
     await using cleanUp = new AsyncDisposableStack();
     cleanUp.defer(async () => void await command.ended);
@@ -157,6 +159,84 @@ test("a loss also reaches a step that has started during the wait", () =>
     await run.kv.deleteRange({ prefix: "raftkv/locks/" });
     await printed(run, "TERM");
   }));
+
+/** Time stands still for the delays of `lock`, so that they outlast any test. */
+const ENDLESS_DELAYS = { uptime: "stops at SIGTERM" };
+/** Starts a step that gets SIGTERM without a delay, and prints `swept` when that has ended. */
+const REPORT_SWEEP = `sleep 600 | setsid sh -c 'echo reporting; cat; echo swept' &`;
+
+/** Asks `lock` to stop, and waits until it has signalled the steps that have no delay. */
+async function stopAndSweep(run: Run): Promise<void> {
+  await printed(run, "reporting");
+  const readyTicks = nowTicks();
+  await until("steps that are older than a signal", () => nowTicks() > readyTicks + 6);
+  run.command.signal("SIGTERM");
+  await printed(run, "swept");
+}
+
+test("a service that the clean-up starts has time to call setsid", () => {
+  const service = `sh -c "read line; exec setsid echo detached" <&0 &`;
+  const script = `${REPORT_SWEEP} trap '${service}' EXIT; echo ready $$; wait`;
+  return withScript(script, async (run) => {
+    await stopAndSweep(run);
+    await run.command.input("\n");
+    await until("the end", () => run.command.hasEnded);
+    assert(run.command.stdout.includes("detached"));
+  }, ENDLESS_DELAYS);
+});
+
+test("a worker that has got SIGTERM from its script finishes its shutdown under the lock", () => {
+  // Like `process.once`, the worker has no handler after the first signal.
+  const worker = `trap "exec head -n 1" TERM; echo ready $$; while :; do read -t 0.02; done`;
+  const passOn = `kill $!; until grep -q head /proc/$!/comm; do :; done`;
+  const script = `${REPORT_SWEEP} bash -c '${worker}' <&0 & trap '${passOn}' EXIT; wait`;
+  return withScript(script, async (run) => {
+    await stopAndSweep(run);
+    assertEquals(await run.kv.count(), 1);
+    await run.command.input("flushed\n");
+    await until("the end", () => run.command.hasEnded);
+    assert(run.command.stdout.includes("flushed"));
+  }, ENDLESS_DELAYS);
+});
+
+test("a loss ends both delays, also for an orphan that is born after it", () => {
+  const worker = `trap "sleep 600 & exit" TERM; echo ready $$; while :; do read -t 0.02; done`;
+  const script = `${REPORT_SWEEP} bash -c '${worker}' <&0 & trap 'sleep 600 &' EXIT; wait`;
+  return withScript(script, async (run) => {
+    await stopAndSweep(run);
+    await run.kv.deleteRange({ prefix: "raftkv/locks/" });
+    await until("the end", () => run.command.hasEnded);
+    assertEquals([(await run.command.ended).code, sessionOf(run.command)], [1, []]);
+  }, ENDLESS_DELAYS);
+});
+
+for (const uptime of ["of a container", "unreadable"]) {
+  test(`the step of a nested script is not taken for a clean-up (uptime ${uptime})`, () =>
+    withScript(`bash -c 'trap : TERM; ${RUN_STEP}'; :`, async (run) => {
+      run.command.signal("SIGTERM");
+      await assertStops(run);
+    }, { uptime }));
+}
+
+test("a group's SIGTERM reaches a step once with the uptime of a container", () =>
+  withScript(RUN_STEP, async (run) => {
+    Deno.kill(-run.command.pid, "SIGTERM");
+    await noted(run);
+    await assertStops(run);
+  }, { uptime: "of a container" }));
+
+test("the guide's script cleans up without waiting for its long step", async () => {
+  const guide = await Deno.readTextFile(
+    new URL("../../docs/guides/coordination.md", import.meta.url),
+  );
+  const [script] = /^trap [^`]+/m.exec(guide)!;
+  const functions = `clean_up() { echo cleaned; }; long_step() { echo ready $$; sleep 600; }`;
+  await withScript(`${functions}\n${script}`, async ({ command }) => {
+    command.signal("SIGTERM");
+    await until("the end", () => command.hasEnded);
+    assertEquals([command.stdout.match(/cleaned/g), sessionOf(command)], [["cleaned"], []]);
+  });
+});
 
 test("a daemon is spared", () =>
   withScript(`setsid ${RUN_STEP}`, async (run) => {

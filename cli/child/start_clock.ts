@@ -1,0 +1,24 @@
+// Tells the time on the clock by which Linux records the start of processes.
+//
+// That is normally `/proc/uptime`. In an LXC container, this file counts from the start of the
+// container, while start times still count from that of the host.
+
+import { nowTicks, processStat, TICKS_PER_SECOND } from "../process_table.ts";
+
+/** Returns the current time, for a comparison with `startTicks`. */
+export type StartClock = () => number;
+
+/** Starts a program, and uses its start time to measure the offset of the clock. */
+export function spawnWithClock(
+  spawn: () => Deno.ChildProcess,
+): { readonly child: Deno.ChildProcess; readonly clock: StartClock } {
+  const beforeTicks = nowTicks();
+  const child = spawn();
+  const spawnedMs = performance.now();
+  const startTicks = processStat(child.pid)?.startTicks ?? beforeTicks;
+  // A measured offset is wrong by the duration of `spawn`, so an uptime that agrees is more exact.
+  const uptimeAgrees = beforeTicks - 1 <= startTicks && startTicks <= nowTicks() + 1;
+  // Our own clock also advances where the uptime is coarse or cannot be read.
+  const measured = () => startTicks + (performance.now() - spawnedMs) / 1_000 * TICKS_PER_SECOND;
+  return { child, clock: uptimeAgrees ? nowTicks : measured };
+}
