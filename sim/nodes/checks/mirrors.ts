@@ -10,6 +10,9 @@
 // - A state may be that of any store which has had its revision. The check does not know which store a
 //   client uses at a moment.
 // - Revisions may fall once the store was replaced, or the program has met a stray.
+// - A mirror may show old or mixed keys once its store was lost below cluster version 6, and an empty
+//   store with the same cluster id has replaced it. Responses name no store id at those versions, so
+//   the watch continues in the new store from the revision that it had reached in the old one.
 // - `../clients/fleet.ts` lists the programs that need not be current.
 
 import type { Mirror, MirrorState } from "@raftkv/client";
@@ -23,6 +26,8 @@ export interface MirrorReader {
   readonly history: PrefixHistory;
   /** Whether its client may have changed its store. */
   readonly mayHaveMoved: () => boolean;
+  /** Whether its store was replaced by one that no client can tell from it. */
+  readonly isMisled: () => boolean;
 }
 
 /** Returns a state as {@linkcode describeRows} does. */
@@ -35,14 +40,14 @@ export function describeState(state: MirrorState<string>): string {
 /** Checks each state of a mirror, until it is closed. */
 export async function checkStates(
   mirror: Mirror<string>,
-  { name, world, history, mayHaveMoved }: MirrorReader,
+  { name, world, history, mayHaveMoved, isMisled }: MirrorReader,
 ): Promise<void> {
   let last = 0;
   for await (const state of mirror.states()) {
     const { revision } = state;
     const shown = describeState(state);
     const stored = history.at(revision);
-    if (!stored.includes(shown)) {
+    if (!stored.includes(shown) && !isMisled()) {
       const lines = [`${name} shows at ${revision}: ${shown}`, "The store had:", ...stored];
       world.fail("mirror", lines.join("\n"));
     }

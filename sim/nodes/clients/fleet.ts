@@ -16,6 +16,8 @@
 // - A service need not be listed or current if none of its endpoints is a member, or if it has
 //   connected to a stray (a node of another store). It is then restarted. `long_lived.ts` checks
 //   which store a client chooses.
+// - A loaded mirror need not be current if its client cannot notice that the store was replaced
+//   (`Store.passesFor`). Its service must still be listed.
 // - A call may fail with `different_clusters` after the service has connected to a stray, or after
 //   the store was replaced.
 // - The check deletes the meddler's keys that have no lease, since a service would wait for them
@@ -176,7 +178,8 @@ export class Fleet {
       .then((registration) => service.registration = registration)
       .catch((error) => this.#onRejected(service, { error, rule: "registration" }));
     const mayHaveMoved = () => this.#mayHaveMoved(service);
-    const reader = { name, world, history: this.#history, mayHaveMoved };
+    const isMisled = () => this.#site.store.passesFor(store);
+    const reader = { name, world, history: this.#history, mayHaveMoved, isMisled };
     kv.mirror<string>(PREFIX)
       .then((mirror) => checkStates(service.mirror = mirror, reader))
       .catch((error) => this.#onRejected(service, { error, rule: "mirror" }));
@@ -267,10 +270,11 @@ export class Fleet {
   #problemOf(rows: readonly Row[]): { readonly rule: Rule; readonly what: string } | null {
     const left = rows.find((row) => this.#checker.isLeftOver(row));
     if (left !== undefined) return { rule: "registration", what: `${left.value} stays listed` };
-    for (const { name, wanted, mirror } of this.#services) {
+    for (const { name, wanted, mirror, firstStore } of this.#services) {
       if (!rows.some((row) => row.name === wanted && this.#checker.isListed(row))) {
         return { rule: "registration", what: `${name} does not list ${wanted}` };
       }
+      if (mirror !== undefined && this.#site.store.passesFor(firstStore)) continue;
       const shown = mirror && describeState(mirror.state);
       if (shown !== describeRows(rows)) return { rule: "mirror", what: `${name} shows: ${shown}` };
     }

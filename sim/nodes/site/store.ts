@@ -16,6 +16,7 @@
 //   as starting a node on an old copy of its disk. The class then only records whether two
 //   processes have led in one term.
 
+import { STATE_VERSIONS } from "@raftkv/core/kv";
 import {
   type Configuration,
   isVoter,
@@ -60,6 +61,9 @@ export class Store {
   readonly #claimed = new Set<NodeId>();
   /** The new directories of emptied founders that a member has taken for late ones. */
   readonly #lateFounders = new Set<string | null>();
+  #clusterId: string | null = null;
+  /** The highest cluster version that any node has reached. */
+  #clusterVersion = 0;
   readonly #world: World;
   readonly #leaders = new Map<number, { readonly id: NodeId; readonly run: unknown }>();
 
@@ -115,6 +119,22 @@ export class Store {
     if (role === "leader") this.#checkLeader(id, term, run);
     const before = this.configurations.committed;
     if (this.configurations.observe(membership)) this.#checkChange(before);
+  }
+
+  /** Records how a node identifies the store to its clients. `StoreNode` does not declare the id. */
+  observeIdentity(node: { readonly clusterId?: string; readonly clusterVersion: number }): void {
+    this.#clusterId = node.clusterId ?? null;
+    this.#clusterVersion = Math.max(this.#clusterVersion, node.clusterVersion);
+  }
+
+  /**
+   * Whether a client of a lost store cannot notice that this one has replaced it. That is so if this
+   * one began empty with the same cluster id, and the lost one's cluster version had no store ids.
+   */
+  passesFor(lost: Store): boolean {
+    return lost !== this && this.restoredRevision === null &&
+      this.#clusterId !== null && this.#clusterId === lost.#clusterId &&
+      lost.#clusterVersion < STATE_VERSIONS.storeId;
   }
 
   #checkLeader(id: NodeId, term: number, run: unknown): void {

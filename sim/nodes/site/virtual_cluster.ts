@@ -313,8 +313,12 @@ export class VirtualCluster {
       machine.configuration = membership.configuration;
       machine.past.observe(run);
       if (machine.isStray && this.store.hasAdopted(run.incarnation)) machine.isStray = false;
-      if (machine.isStray) this.#strays.add(run);
-      else this.store.observe(status, membership, run);
+      if (machine.isStray) {
+        this.#strays.add(run);
+      } else {
+        this.store.observe(status, membership, run);
+        this.store.observeIdentity(run.node.service);
+      }
     }
   }
 }
