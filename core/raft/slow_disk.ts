@@ -60,9 +60,13 @@ export function isStalled({ role, durability, nowMs, timing }: NodeState<unknown
 }
 
 /**
- * Returns the time that the node allows a peer for a number of syncs. It goes by its own last batch. The
- * limit keeps one stall from delaying the next election.
+ * Returns the time that the node allows a peer for a number of syncs. It goes by its own last batch, or by
+ * `syncMsMin` if that is longer. The limit keeps one stall from delaying the next election.
  */
-export function graceMsFor({ durability, timing }: NodeState<unknown>, syncs: number): number {
-  return syncs * Math.min(durability.lastWriteMs, timing.electionTimeoutMsMax);
+export function graceMsFor(
+  { durability, timing }: NodeState<unknown>,
+  syncs: number,
+  { syncMsMin = 0 } = {},
+): number {
+  return syncs * Math.min(Math.max(durability.lastWriteMs, syncMsMin), timing.electionTimeoutMsMax);
 }

@@ -77,6 +77,23 @@ heavy.test("a leader whose disk stays slow costs one election, which another nod
   }
 });
 
+// [E-21] [E-22]
+heavy.test("disks that all turn slow cost one election, with or without queued writes", () => {
+  for (const writingMs of [1, 1_000]) {
+    for (let seed = 1; seed <= 12; seed++) {
+      const setup = { seed, size: seed % 2 === 0 ? 3 : 5, timing: ADAPTIVE_TIMING, syncMs: 5 };
+      const cluster = new TroubledCluster(setup);
+      const { term } = cluster.leaders()[0]!;
+      for (const { id } of cluster.nodes) cluster.syncsMs.set(id, 2_000);
+      cluster.writeFor(writingMs);
+      // The first slow batch, the queued writes, the candidate's vote and the other votes take a sync each.
+      cluster.runFor(4 * 2_000);
+      const terms = cluster.leaders().map((leader) => leader.term - term);
+      assertEquals(terms, [1], `seed ${seed}, writes for ${writingMs} ms`);
+    }
+  }
+});
+
 // [E-22]
 Deno.test("a deposed leader that is cut off keeps its term, and asks at a constant rate", () => {
   const cluster = new TroubledCluster({ seed: 1, size: 3, timing: ADAPTIVE_TIMING, syncMs: 50 });

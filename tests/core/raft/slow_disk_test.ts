@@ -209,3 +209,33 @@ Deno.test("a voter does not campaign while its vote waits behind another batch",
   harness.receive("n2", voteRequest(5, [0, 0])).wait(900).syncOnce().wait(900);
   assertEquals(harness.node.role, "follower");
 });
+
+// [E-22]
+Deno.test("a stalled leader delays its campaign while it writes the entries that queued up", () => {
+  const catchingUp = () => {
+    const harness = write(write(leader()));
+    assertEquals(stepDownOf(harness), [1_000, "stalled_disk"]);
+    return harness.wait(400).syncOnce();
+  };
+  assertEquals(catchingUp().wait(850).node.role, "follower");
+  assertEquals(catchingUp().wait(900).node.role, "pre_candidate");
+  assertEquals(catchingUp().wait(100).sync().wait(50).node.role, "pre_candidate");
+});
+
+// [E-11] [E-22]
+Deno.test("a busy disk that has not hung delays no campaign", () => {
+  const harness = new RaftHarness({ term: 3 });
+  harness.receive("n2", append(3, { previous: [0, 0], entries: [3] })).wait(900).sync();
+  harness.receive("n2", append(3, { previous: [1, 3], entries: [3] }));
+  harness.node.onPeerDown("n2" as NodeId);
+  assertEquals(harness.wait(5).node.role, "pre_candidate");
+});
+
+// [E-21]
+Deno.test("a node that grants a pre-vote during its first slow batch allows for slow syncs", () => {
+  const harness = new RaftHarness({ term: 3 });
+  harness.receive("n2", append(3, { previous: [0, 0], entries: [3] })).wait(900);
+  harness.receive("n2", heartbeat(3)).wait(300).receive("n2", preVoteRequest(4, [1, 3]));
+  assertEquals(harness.wait(100).sync().wait(2_250).node.role, "follower");
+  assertEquals(harness.wait(100).node.role, "pre_candidate");
+});

@@ -302,6 +302,30 @@ export const ELECTIONS: readonly Mutant[] = [
     replacement: "  return !isUpToDate(state.log.last, last);",
     killer: { harness: "sim", seeds: 50, rules: ["I49"] },
   },
+  {
+    row: "E-21",
+    bug: "a node whose disk has just turned slow expects a quick vote request",
+    file: "core/raft/election.ts",
+    anchor: "syncMsMin: hangingMs",
+    replacement: "syncMsMin: 0",
+    killer: {
+      harness: "test",
+      file: "core/raft/slow_disk_test.ts",
+      name: "during its first slow batch",
+    },
+  },
+  {
+    row: "E-22",
+    bug: "a node campaigns while it writes the entries that queued up in a stall",
+    file: "core/raft/election.ts",
+    anchor: " || isDiskCatchingUp(state)",
+    replacement: "",
+    killer: {
+      harness: "test",
+      file: "core/raft/slow_disk_test.ts",
+      name: "delays its campaign while it writes",
+    },
+  },
 ];
 
 /** Rows without a mutant. */
