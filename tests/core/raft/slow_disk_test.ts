@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import type { NodeId } from "@raftkv/core/raft";
+import { DEFERRING_FLOW_CONTROL, type NodeId } from "@raftkv/core/raft";
 import { RaftHarness } from "../../support/harness/raft_harness.ts";
 import {
   accepted,
@@ -238,4 +238,25 @@ Deno.test("a node that grants a pre-vote during its first slow batch allows for 
   harness.receive("n2", heartbeat(3)).wait(300).receive("n2", preVoteRequest(4, [1, 3]));
   assertEquals(harness.wait(100).sync().wait(2_250).node.role, "follower");
   assertEquals(harness.wait(100).node.role, "pre_candidate");
+});
+
+/** Returns the voters that the leader has asked to take over. */
+function successorsOf({ sent }: RaftHarness): string[] {
+  return sent.filter(({ message }) => message.type === "timeout_now").map(({ to }) => to);
+}
+
+// [E-13] [M-8]
+Deno.test("a leader with a hung disk passes over a voter whose last entries were deferred", () => {
+  const harness = new RaftHarness({ term: 1, size: 5, windows: DEFERRING_FLOW_CONTROL });
+  store(harness.becomeLeader().sync()).wait(10);
+  pass(store(write(harness)), 950).wait(49);
+  // All four acknowledge the same entry. n2 is last, so the next entry is deferred for it.
+  write(store(write(harness), ["n3", "n4", "n5", "n2"])).wait(1);
+  assertEquals([harness.node.stepDownReason, successorsOf(harness)], ["slow_disk", ["n3"]]);
+});
+
+// [E-13] [M-8]
+Deno.test("a leader with a hung disk passes over a voter that stores none of its last entries", () => {
+  const harness = store(write(leader(5)), ["n3", "n4", "n5"]);
+  assertEquals(successorsOf(pass(harness, 1_000)), ["n3"]);
 });

@@ -326,6 +326,18 @@ export const ELECTIONS: readonly Mutant[] = [
       name: "delays its campaign while it writes",
     },
   },
+  {
+    row: "E-13",
+    bug: "a leader hands over to a voter that lacks entries which the others have received",
+    file: "core/raft/leader.ts",
+    anchor: "b.expectedIndex - a.expectedIndex ||",
+    replacement: "",
+    killer: {
+      harness: "test",
+      file: "core/raft/slow_disk_test.ts",
+      name: "whose last entries were deferred",
+    },
+  },
 ];
 
 /** Rows without a mutant. */
