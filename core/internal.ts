@@ -75,3 +75,9 @@ export { AuthTable } from "./kv/auth/auth_table.ts";
 export { finishSteps, STEP_WORK, type Steps, workOfBytes } from "./steps.ts";
 export { type PagedRangeResult, pagingReader } from "./kv/etcd/paged_range.ts";
 export { FORWARDED_REQUESTS_MAX } from "./replica/forwarding_queue.ts";
+export {
+  type EntrySource,
+  recoveredCount,
+  recoveredEntries,
+  withLazyEntries,
+} from "./raft/recovered_entries.ts";

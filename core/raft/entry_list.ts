@@ -148,7 +148,7 @@ function isLarge(payload: Uint8Array): boolean {
 export type BufferUse = ReadonlyMap<ArrayBufferLike, number>;
 
 /** Returns how much of their message or segment some entries need; undefined if none is large. */
-export function bufferUseOf(entries: readonly StoredEntry[]): BufferUse | undefined {
+export function bufferUseOf(entries: Iterable<StoredEntry>): BufferUse | undefined {
   let use: Map<ArrayBufferLike, number> | undefined;
   for (const entry of entries) {
     if (isCorrupt(entry) || !isLarge(entry.payload)) continue;

@@ -37,7 +37,7 @@ export function inspectionOf(state: NodeState<unknown>, entriesMax: number): Ins
     electionDeadlineMs: state.electionDeadlineMs,
     durableIndex: state.durability.index,
     baseIndex: log.base.index,
-    entries: log.intactEntriesAfter(Math.max(0, log.lastIndex - entriesMax) as LogIndex),
+    entries: [...log.intactEntriesAfter(Math.max(0, log.lastIndex - entriesMax) as LogIndex)],
     progress: progress.map(({ id, matchIndex, nextIndex }) => ({ id, matchIndex, nextIndex })),
   };
 }

@@ -17,8 +17,8 @@ export class RaftLog {
   /** Indexes of corrupt entries, in order; usually none. */
   #corrupt: LogIndex[] = [];
 
-  /** @param entries Contiguous, from right after `base`. */
-  constructor(base: LogPosition, entries: readonly StoredEntry[]) {
+  /** @param entries Contiguous, from right after `base`. They are iterated twice. */
+  constructor(base: LogPosition, entries: Iterable<StoredEntry>) {
     this.#base = base;
     const use = bufferUseOf(entries);
     for (const entry of entries) this.append(entry, use);
@@ -104,20 +104,36 @@ export class RaftLog {
 
   /** Returns the entries in (after, through], which must be in the log and intact. */
   slice(after: LogIndex, through: LogIndex): Entry[] {
+    this.#checkIntact(after, through);
+    const slice = this.#entries.slice(after - this.#base.index, through - this.#base.index);
+    return slice as Entry[];
+  }
+
+  /** Returns the size of the entries that `slice` would return, without making an object of each. */
+  sizeBytesOf(after: LogIndex, through: LogIndex): number {
+    this.#checkIntact(after, through);
+    let bytes = 0;
+    for (let at = after - this.#base.index; at < through - this.#base.index; at++) {
+      bytes += this.#entries.sizeBytesAt(at);
+    }
+    return bytes;
+  }
+
+  #checkIntact(after: LogIndex, through: LogIndex): void {
     invariant(after >= this.#base.index, "the entries are in the log", () => ({ after }));
     invariant(
       !this.#corrupt.some((index) => index > after && index <= through),
       "the entries are intact",
       () => ({ after, through, corrupt: this.#corrupt }),
     );
-    const slice = this.#entries.slice(after - this.#base.index, through - this.#base.index);
-    return slice as Entry[];
   }
 
-  /** Returns the entries after `after` that are intact. */
-  intactEntriesAfter(after: LogIndex): Entry[] {
-    const held = this.#entries.slice(Math.max(0, after - this.#base.index));
-    return held.filter((entry): entry is Entry => !isCorrupt(entry));
+  /** Yields the intact entries after `after`. An array of them takes several times the log's memory. */
+  *intactEntriesAfter(after: LogIndex): Generator<Entry> {
+    for (let at = Math.max(0, after - this.#base.index); at < this.#entries.length; at++) {
+      const entry = this.#entries.at(at)!;
+      if (!isCorrupt(entry)) yield entry;
+    }
   }
 
   /** Returns entries from `first` on, up to `bytesMax` bytes but at least one if there is any. */

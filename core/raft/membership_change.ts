@@ -196,7 +196,7 @@ function overdueBytesOf(
   const recentMs = nowMs - timing.electionTimeoutMsMin;
   const isOld = (index: number) =>
     (leader.appendedMs.get(index % CAUGHT_UP_ENTRIES) ?? -Infinity) <= recentMs;
-  return log.intactEntriesAfter(learner.matchIndex)
+  return [...log.intactEntriesAfter(learner.matchIndex)]
     .filter(({ index }) => index < configurations.latest.index || isOld(index))
     .reduce((sum, entry) => sum + entrySizeBytes(entry), 0);
 }

@@ -4,10 +4,11 @@
 // Leaving an id out is always safe: a node that applies an entry without one draws no conclusion about
 // what it forwarded in that term.
 
-import type { Entry, ProposalId } from "../raft/entry.ts";
+import type { Entry, ProposalId, StoredEntry } from "../raft/entry.ts";
 import type { NodeId } from "../raft/ids.ts";
 import type { Envelope } from "../raft/message.ts";
 import type { PersistBatch } from "../raft/persist.ts";
+import { recoveredEntries } from "../raft/recovered_entries.ts";
 import { appliedVersionOf, VERSIONS } from "../versions.ts";
 import type { ReplicaOptions } from "./options.ts";
 import type { Origin } from "./origin.ts";
@@ -26,7 +27,7 @@ export class ProposalIds {
     this.#machine = machine;
     this.#isReadBy = readsProposalIds;
     // The version has begun, although this run has not applied its first entry yet.
-    this.#mayStore = recovered.entries.some((entry) => "proposal" in entry);
+    this.#mayStore = hasAnyId(recoveredEntries(recovered));
   }
 
   /** Returns the id for the entry of a request, or undefined if the host carries no ids. */
@@ -61,4 +62,9 @@ function withoutId(entry: Entry): Entry {
   if (!hasId(entry)) return entry;
   const { index, term, kind, timeMs, payload } = entry;
   return { index, term, kind, timeMs, payload };
+}
+
+function hasAnyId(entries: Iterable<StoredEntry>): boolean {
+  for (const entry of entries) if ("proposal" in entry) return true;
+  return false;
 }

@@ -140,7 +140,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
    *
    * @throws {MachineVersionError} if one has a version that the program does not declare
    */
-  checkVersionsOf(entries: readonly StoredEntry[]): void {
+  checkVersionsOf(entries: Iterable<StoredEntry>): void {
     let { version } = this.#head;
     for (const entry of entries) {
       if (entry.kind !== "command") continue;

@@ -3,7 +3,12 @@
 // former self.
 
 import type { MemberJson, MembersAnswer } from "@raftkv/core/api";
-import { judge, type MemberList, type OwnMembership } from "@raftkv/core/internal";
+import {
+  judge,
+  type MemberList,
+  type OwnMembership,
+  recoveredEntries,
+} from "@raftkv/core/internal";
 import {
   configurationOf,
   type DurableState,
@@ -241,7 +246,7 @@ export async function findMembers(
 ): Promise<readonly Member[]> {
   const { urls, onEvent } = request;
   const { clusterId, self } = node;
-  const isDamaged = isStateLost(recovered) || recovered.entries.some(isCorrupt);
+  const isDamaged = isStateLost(recovered) || recoveredEntries(recovered).some(isCorrupt);
   const configuration = configurationOf([]);
   const own = { ...node, isDamaged, storeId: null, revision: null, configuration, index: 0 };
   const results = await Promise.all(urls.map(async (url) => {

@@ -1,5 +1,6 @@
 // The background tasks of a node that concern access tokens.
 
+import { recoveredEntries } from "@raftkv/core/internal";
 import { ANONYMOUS, type AuthChange, authChangeIn, STATE_VERSIONS, VOUCHED } from "@raftkv/core/kv";
 import { isLoopback } from "../config/listen_address.ts";
 import type { ClusterVersion } from "../service/requests/cluster_version.ts";
@@ -35,8 +36,7 @@ export class AuthTasks {
     const { guard } = service;
     const { appliedIndex } = service.status();
     const changes: AuthChange[] = [];
-    for (const entry of options.store.recovered.entries) {
-      if (entry.index <= appliedIndex) continue;
+    for (const entry of recoveredEntries(options.store.recovered, appliedIndex)) {
       const isIntact = "payload" in entry;
       const change = isIntact && entry.kind === "command" ? authChangeIn(entry.payload) : null;
       if (change !== null) changes.push(change);

@@ -21,7 +21,7 @@ export interface LogChecks {
   /** Whether a command is certainly of another kind of state machine. */
   readonly isForeign?: (command: Entry) => boolean;
   /** Throws to refuse the entries after the restored snapshot, before the node serves. */
-  readonly checkLog?: (entries: readonly StoredEntry[]) => void;
+  readonly checkLog?: (entries: Iterable<StoredEntry>) => void;
 }
 
 /** The services of a node, and the interfaces through which clients reach them. */

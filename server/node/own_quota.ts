@@ -4,7 +4,7 @@
 // It never reports more than the cluster has recorded for it. So no restart raises the quota, and a store
 // that has filled its default quota stays full.
 
-import { quotaKeeping, quotasIn } from "@raftkv/core/internal";
+import { quotaKeeping, quotasIn, recoveredEntries } from "@raftkv/core/internal";
 import type { KvStateMachine } from "@raftkv/core/kv";
 import type { StoreService } from "../service/services.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
@@ -75,8 +75,8 @@ function recordedBytes(
 ): number | undefined {
   const { appliedIndex } = service.status();
   let { quotas } = machine;
-  for (const entry of store.recovered.entries) {
-    if (entry.index <= appliedIndex || !("payload" in entry) || entry.kind !== "command") continue;
+  for (const entry of recoveredEntries(store.recovered, appliedIndex)) {
+    if (entry.kind !== "command") continue;
     quotas = quotasIn(entry.payload) ?? quotas;
   }
   return quotas.find(({ id }) => id === service.nodeId)?.bytes;

@@ -1,6 +1,7 @@
 // Checks of the log and snapshot that a node finds in its data directory.
 
 import { decodeConfiguration } from "@raftkv/core/codec";
+import { recoveredEntries } from "@raftkv/core/internal";
 import {
   type DurableState,
   type Entry,
@@ -13,11 +14,14 @@ import { CorruptLogError, DirectoryUnusableError } from "@raftkv/storage";
 import type { LogChecks } from "./node_options.ts";
 
 /** Returns the members of the last configuration in log or snapshot; null if neither has one. */
-export function recoveredMembers({ snapshot, entries }: DurableState): readonly Member[] | null {
-  const entry = entries.findLast(isConfiguration);
-  const after = snapshot?.last.index ?? 0;
-  if (entry !== undefined && entry.index > after) return decodeConfiguration(entry.payload).members;
-  return snapshot?.configuration.members ?? null;
+export function recoveredMembers(recovered: DurableState): readonly Member[] | null {
+  const entry = entriesAfterSnapshot(recovered).filter(isConfiguration).toArray().at(-1);
+  if (entry !== undefined) return decodeConfiguration(entry.payload).members;
+  return recovered.snapshot?.configuration.members ?? null;
+}
+
+function entriesAfterSnapshot(recovered: DurableState): Generator<StoredEntry> {
+  return recoveredEntries(recovered, recovered.snapshot?.last.index);
 }
 
 function isConfiguration(entry: StoredEntry): entry is Entry {
@@ -39,8 +43,7 @@ export function checkRepairable(
     readonly hasJoined?: boolean;
   },
 ): void {
-  const covered = recovered.snapshot?.last.index ?? 0;
-  const corrupt = recovered.entries.find((entry) => isCorrupt(entry) && entry.index > covered);
+  const corrupt = entriesAfterSnapshot(recovered).find(isCorrupt);
   if (corrupt === undefined && !isStateLost(recovered)) return;
   const logged = recoveredMembers(recovered);
   if ((logged ?? members).length > 1 || (logged === null && hasJoined)) return;
@@ -60,13 +63,16 @@ export function checkRepairable(
  * @throws the error of `checkLog`
  */
 export function checkApplicable(
-  { snapshot, base, entries }: DurableState,
+  recovered: DurableState,
   { directory, isForeign, checkLog }: LogChecks & { readonly directory: string | null },
 ): void {
-  const first = entries.find((entry): entry is Entry => entry.kind === "command");
+  const { snapshot, base } = recovered;
+  const first = recoveredEntries(recovered).find((entry): entry is Entry =>
+    entry.kind === "command"
+  );
   // A node that has lost its state applies nothing until it has a snapshot.
   if (snapshot === null && base.index === 0 && first !== undefined && isForeign?.(first)) {
     throw new DirectoryUnusableError(directory ?? "", "Its log is of another state machine");
   }
-  checkLog?.(entries.filter(({ index }) => index > (snapshot?.last.index ?? 0)));
+  checkLog?.(entriesAfterSnapshot(recovered));
 }

@@ -6,15 +6,15 @@ import {
   isCorrupt,
   type LogIndex,
   type LogPosition,
-  type StoredEntry,
   type Term,
 } from "@raftkv/core/raft";
+import { ScannedEntries } from "../wal/scanned_entries.ts";
 import type { EntryRun } from "../wal/segment_scan.ts";
 
 /** The log that was read so far. */
 export class RecoveredLog {
   #base: LogPosition;
-  #entries: StoredEntry[] = [];
+  readonly #entries = new ScannedEntries();
 
   /**
    * Starts without entries.
@@ -31,20 +31,20 @@ export class RecoveredLog {
   }
 
   /** All entries after the base. */
-  get entries(): readonly StoredEntry[] {
+  get entries(): ScannedEntries {
     return this.#entries;
   }
 
   /** Position of the last entry. */
   get last(): LogPosition {
-    const { index, term } = this.#entries.at(-1) ?? this.#base;
+    const { index, term } = this.#entries.get(this.#entries.length - 1) ?? this.#base;
     return { index, term };
   }
 
   /** Returns the term of the entry at `index`, or null if it is unknown. */
   termAt(index: LogIndex): Term | null {
     if (index === this.#base.index) return this.#base.term;
-    return this.#entries[index - this.#base.index - 1]?.term ?? null;
+    return this.#entries.get(index - this.#base.index - 1)?.term ?? null;
   }
 
   /**
@@ -53,19 +53,17 @@ export class RecoveredLog {
    * @returns Why it does not fit, or null if it does.
    */
   add(run: EntryRun): string | null {
-    const previousIndex = indexBefore(run.entries[0]!.index);
+    const previousIndex = indexBefore(run.entries.get(0)!.index);
     if (previousIndex > this.last.index) return "Entries are missing before this segment's";
     if (previousIndex < this.#base.index) {
       if (run.previousTerm === null) return "Entries are damaged before the log's first";
       // These entries replaced others whose segments were removed since. They have no gap
       // themselves.
       this.#base = { index: previousIndex, term: run.previousTerm };
-      this.#entries = [];
     } else if (run.previousTerm !== null && this.termAt(previousIndex) !== run.previousTerm) {
       return "Entries do not follow those before them";
     }
-    this.#entries.length = previousIndex - this.#base.index;
-    for (const entry of run.entries) this.#entries.push(entry);
+    this.#entries.replaceFrom(previousIndex - this.#base.index, run.entries);
     return null;
   }
 
@@ -73,15 +71,15 @@ export class RecoveredLog {
   repair(entries: readonly Entry[]): void {
     for (const entry of entries) {
       const at = entry.index - this.#base.index - 1;
-      const held = this.#entries[at];
+      const held = this.#entries.get(at);
       // Otherwise the entry was replaced or compacted after its repair.
       const isMeant = held !== undefined && isCorrupt(held) && held.term === entry.term;
-      if (isMeant) this.#entries[at] = entry;
+      if (isMeant) this.#entries.set(at, entry);
     }
   }
 
   /** Positions of the corrupt entries. */
   get lost(): readonly LogPosition[] {
-    return this.#entries.filter(isCorrupt);
+    return Iterator.from(this.#entries).filter(isCorrupt).toArray();
   }
 }

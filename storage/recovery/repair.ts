@@ -2,6 +2,7 @@
 // planned by recovery_plan.ts. After a crash in any step, the next start makes the same decisions.
 // Corrupt entries stay until peers supply copies.
 
+import { withLazyEntries } from "@raftkv/core/internal";
 import { type DurableState, type HardState, POSITION_ZERO, TERM_ZERO } from "@raftkv/core/raft";
 import { UNFINISHED_APPLIED_RECORD_NAME } from "../directory/applied_record.ts";
 import { FrameWriter } from "../wal/frame.ts";
@@ -209,8 +210,8 @@ function recoveredStateOf(
   const terms = new TermIndex(log.base);
   terms.put(log.entries);
   const snapshot = snapshots.newest;
-  const kept = replacesLog && snapshot !== null
-    ? { base: snapshot.last, entries: [] }
-    : { base: log.base, entries: log.entries };
-  return { terms, hardState, recovered: { hardState, snapshot, ...kept }, replacesLog };
+  const recovered = replacesLog && snapshot !== null
+    ? { hardState, snapshot, base: snapshot.last, entries: [] }
+    : withLazyEntries({ hardState, snapshot, base: log.base }, log.entries);
+  return { terms, hardState, recovered, replacesLog };
 }

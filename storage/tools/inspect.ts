@@ -34,6 +34,7 @@ import { readFrame } from "../wal/frame.ts";
 import { decodeRecord, type LogRecord } from "../wal/record.ts";
 import { parseSegmentHeader } from "../wal/segment.ts";
 import { type FoundSegment, segmentFilesIn } from "../wal/segment_files.ts";
+import { ScannedEntries } from "../wal/scanned_entries.ts";
 import { scanSegment, type SegmentReading } from "../wal/segment_scan.ts";
 import {
   type DirectoryReport,
@@ -242,7 +243,9 @@ function withoutPayloads(reading: SegmentReading): SegmentReading {
   if (reading.kind !== "scanned") return reading;
   const runs = reading.runs.map(({ previousTerm, entries }) => ({
     previousTerm,
-    entries: entries.map((entry) => isCorrupt(entry) ? entry : { ...entry, payload: NOTHING }),
+    entries: new ScannedEntries(
+      Array.from(entries, (entry) => isCorrupt(entry) ? entry : { ...entry, payload: NOTHING }),
+    ),
   }));
   const repairs = reading.repairs.map((entry) => ({ ...entry, payload: NOTHING }));
   return { ...reading, runs, repairs };

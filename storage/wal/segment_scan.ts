@@ -1,17 +1,11 @@
 // Scans the bytes of a segment: its entries, and the place and kind of damage. recovery_rules.ts
 // decides about the damage.
 
-import type {
-  CorruptEntry,
-  Entry,
-  HardState,
-  LogPosition,
-  StoredEntry,
-  Term,
-} from "@raftkv/core/raft";
+import type { CorruptEntry, Entry, HardState, LogPosition, Term } from "@raftkv/core/raft";
 import { type Frame, type FramePosition, readFrame, readFrameByNext, readU32 } from "./frame.ts";
 import { commitsFrom, corruptEntriesIn, findGap, type Gap } from "./corrupt_range.ts";
 import { type Commit, decodeRecord, type LogRecord } from "./record.ts";
+import { ScannedEntries } from "./scanned_entries.ts";
 import { parseSegmentHeader, type SegmentHeader } from "./segment.ts";
 
 /** Contiguous entries of a segment. */
@@ -19,7 +13,7 @@ export interface EntryRun {
   /** Term of the entry before the first; null if the first is corrupt. */
   readonly previousTerm: Term | null;
   /** At least one. */
-  readonly entries: StoredEntry[];
+  readonly entries: ScannedEntries;
 }
 
 /** Damage before a complete batch. */
@@ -121,8 +115,11 @@ export function scanSegment(bytes: Uint8Array): SegmentReading {
   };
 }
 
-/** A record of a batch, or its corrupt entries. */
-type BatchItem = LogRecord | { readonly kind: "lost"; readonly entries: readonly CorruptEntry[] };
+/** A record of a batch with the offset of its frame, or the batch's corrupt entries. */
+type BatchItem = (LogRecord & { readonly offsetBytes: number }) | {
+  readonly kind: "lost";
+  readonly entries: readonly CorruptEntry[];
+};
 
 /** A gap whose entries are not identified yet. */
 interface OpenGap {
@@ -230,7 +227,7 @@ class Scanner {
       }
       this.#batchLast = { index: entry.index, term: entry.term };
     }
-    this.#batch.push(record);
+    this.#batch.push(Object.assign(record, { offsetBytes: this.#at.offsetBytes }));
     return null;
   }
 
@@ -258,19 +255,25 @@ class Scanner {
       if (item.kind === "hard_state") this.hardState = item.hardState;
       if (item.kind === "seal") this.isSealed = true;
       if (item.kind === "repair") this.repairs.push(item.entry);
-      if (item.kind === "entry") this.#addEntry(item.entry, item.previousTerm);
-      if (item.kind === "lost") { for (const entry of item.entries) this.#addEntry(entry, null); }
+      if (item.kind === "entry") {
+        this.#advanceTo(item.entry, item.previousTerm).pushFrame(this.#bytes, item.offsetBytes);
+      }
+      if (item.kind === "lost") {
+        for (const entry of item.entries) this.#advanceTo(entry, null).push(entry);
+      }
     }
     this.#batch = [];
   }
 
-  #addEntry(entry: StoredEntry, previousTerm: Term | null): void {
-    const run = this.runs.at(-1);
-    const { last } = this;
-    this.last = { index: entry.index, term: entry.term };
-    if (entry.index !== last.index + 1) this.runs.push({ previousTerm, entries: [entry] });
-    else if (run !== undefined) run.entries.push(entry);
-    else this.runs.push({ previousTerm: previousTerm ?? last.term, entries: [entry] });
+  /** Makes an entry the last one, and returns the entries of the run that it begins or continues. */
+  #advanceTo({ index, term }: LogPosition, previousTerm: Term | null): ScannedEntries {
+    const { last, runs } = this;
+    this.last = { index, term };
+    if (index !== last.index + 1) runs.push({ previousTerm, entries: new ScannedEntries() });
+    else if (runs.length === 0) {
+      runs.push({ previousTerm: previousTerm ?? last.term, entries: new ScannedEntries() });
+    }
+    return runs.at(-1)!.entries;
   }
 
   /** Skips invalid bytes if a later commit proves that they were durable. */

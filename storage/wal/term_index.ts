@@ -35,8 +35,8 @@ export class TermIndex {
   }
 
   /** Adds contiguous entries, which replace those from their first index on. */
-  put(entries: readonly LogPosition[]): void {
-    const first = entries[0];
+  put(entries: Iterable<LogPosition> & { readonly length: number }): void {
+    const [first] = entries;
     if (first === undefined) return;
     while (this.#runs.length > 1 && this.#runs.at(-1)!.index >= first.index) this.#runs.pop();
     for (const { index, term } of entries) {

@@ -32,7 +32,7 @@ Deno.test("a whole segment gives all it holds", () => {
   assertEquals(scan.startBytes, ends[0]);
   assertEquals(scan.last, positionOf(8, 2));
   assertEquals(scan.hardState, hardStateOf(2, "n1"));
-  assertEquals(scan.runs.map(({ previousTerm, entries }) => [previousTerm, entries]), [
+  assertEquals(runsOf(scan), [
     [0 as Term, entriesOf(1, { first: 1, last: 6 })],
     [1 as Term, entriesOf(2, { first: 5, last: 8 })],
   ]);
@@ -122,7 +122,7 @@ Deno.test("an entry with a damaged checksum is recovered through the next frame"
   for (let at = endBytes - 4; at < endBytes; at++) {
     const scan = scanned(flipped(bytes, at));
     assertEquals([scan.damage, scan.corruptRanges[0]?.lost], [null, []]);
-    assertEquals(scan.runs, scanned(bytes).runs);
+    assertEquals(runsOf(scan), runsOf(scanned(bytes)));
   }
 });
 
@@ -274,10 +274,14 @@ function assertWholeBut(scan: SegmentScan, whole: SegmentScan): void {
 
 type Log = ReadonlyMap<number, StoredEntry>;
 
+function runsOf({ runs }: SegmentScan): [previousTerm: Term | null, StoredEntry[]][] {
+  return runs.map(({ previousTerm, entries }) => [previousTerm, [...entries]]);
+}
+
 function logOf({ runs }: SegmentScan): Log {
   const log = new Map<number, StoredEntry>();
   for (const { entries } of runs) {
-    const first = entries[0]!.index;
+    const first = entries.get(0)!.index;
     for (const index of log.keys()) if (index >= first) log.delete(index);
     for (const entry of entries) log.set(entry.index, entry);
   }
