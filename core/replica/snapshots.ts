@@ -28,6 +28,8 @@ export class Snapshots {
   readonly #output: ReplicaOutput<unknown>;
   readonly #requests = new Map<RequestId, SnapshotRequest>();
   #newest: SnapshotMeta | null;
+  /** A captured state whose last entry is not on this disk yet. */
+  #captured: StateSnapshot | null = null;
 
   /** @param newest The newest stored snapshot. */
   constructor(
@@ -58,19 +60,23 @@ export class Snapshots {
     this.#endFulfilled();
   }
 
-  /** Begins a snapshot if one is due or requested. */
+  /**
+   * Captures the state if a snapshot is due or requested, and has it saved once its entries are durable.
+   * The capture cannot wait for that: under load, a node whose disk is slower than the quorum's has
+   * always applied more entries than it has synced.
+   */
   maybeBegin(
     appliedIndex: LogIndex,
     { now, capture }: { readonly now: Instant; readonly capture: () => StateSnapshot | null },
   ): void {
+    if (this.#captured === null && this.#isDue(appliedIndex, now)) {
+      this.#captured = capture();
+      if (this.#captured !== null) this.#policy.onBegin();
+    }
+    const state = this.#captured;
     // After a crash, a snapshot of entries that are not on this disk would be ahead of the log.
-    if (appliedIndex > this.#node.durableIndex) return;
-    const demand = this.#node.snapshotDemandAt(appliedIndex);
-    const isAsked = this.#requests.size > 0;
-    if (!this.#policy.isDue(isAsked ? { ...demand, isNeeded: true } : demand, now)) return;
-    const state = capture();
-    if (state === null) return;
-    this.#policy.onBegin();
+    if (state === null || state.point.last.index > this.#node.durableIndex) return;
+    this.#captured = null;
     const slices = verifiedSlices(state.slices, this.#machine);
     this.#output.addTask({ kind: "save_snapshot", point: state.point, slices });
   }
@@ -114,6 +120,12 @@ export class Snapshots {
   /** Fails all requests, since the node stops. */
   stop(): void {
     this.#failAll("stopping");
+  }
+
+  #isDue(appliedIndex: LogIndex, now: Instant): boolean {
+    const demand = this.#node.snapshotDemandAt(appliedIndex);
+    const isAsked = this.#requests.size > 0;
+    return this.#policy.isDue(isAsked ? { ...demand, isNeeded: true } : demand, now);
   }
 
   #compact(through: LogIndex): void {

@@ -54,9 +54,9 @@ export class SnapshotWriter {
     this.#sizeBytes += bytes.length;
   }
 
-  /** Syncs after each half a megabyte. One sync of everything would delay those of the log. */
-  async syncSometimes(): Promise<void> {
-    if (this.#sizeBytes - this.#syncedBytes < SYNC_BYTES) return;
+  /** Syncs after each `intervalBytes`. One sync of everything would delay those of the log. */
+  async syncSometimes(intervalBytes: number = SYNC_BYTES): Promise<void> {
+    if (this.#sizeBytes - this.#syncedBytes < intervalBytes) return;
     await this.#file.syncData();
     this.#syncedBytes = this.#sizeBytes;
   }

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import type { Input } from "@raftkv/core/replica";
 import { ReplicaHarness } from "../../support/core/replica_harness.ts";
-import { snapshot } from "../../support/harness/raft_messages.ts";
+import { append, snapshot } from "../../support/harness/raft_messages.ts";
 
 /** A replica that leads, alone, with nothing due. */
 function alone(): ReplicaHarness {
@@ -51,4 +51,37 @@ Deno.test("a snapshot request ends when the disk is full, at its deadline, and w
     assertEquals(order(alone(), 901).step(input).end(901), reason);
   }
   assertEquals(order(alone(), 901).wait(1_100).end(901), "timeout");
+});
+
+Deno.test("a follower whose disk always lags saves a due snapshot once its entries are durable", () => {
+  const harness = new ReplicaHarness({ snapshotLogBytesMin: 1 }).follow(1);
+  harness.diskHangs = true;
+  harness.receive("n2", append(1, { previous: [0, 0], entries: [1], commit: 1 }));
+  harness.receive("n2", append(1, { previous: [1, 1], entries: [1], commit: 2 }));
+  assertEquals([harness.replica.status().appliedIndex, begun(harness)], [2, []]);
+  assertEquals(begun(harness.sync()), [1]);
+});
+
+/** Returns a leader that is saving a snapshot, and whose followers have committed `text` without its disk. */
+function aheadOfDisk(text: string): ReplicaHarness {
+  const harness = order(new ReplicaHarness({ snapshotLogBytesMin: 1_000 }).lead(), 901);
+  harness.diskHangs = true;
+  harness.propose(text);
+  return harness.acknowledge().wait(10);
+}
+
+Deno.test("a leader with an overdue snapshot takes commands only as fast as its disk stores them", () => {
+  const harness = aheadOfDisk("x".repeat(1_000));
+  const request = harness.propose("a line");
+  assertEquals(harness.acknowledge().end(request), null);
+  assertEquals(harness.sync().acknowledge().end(request), "applied");
+});
+
+Deno.test("a leader does not wait for its disk before a snapshot is overdue, or after it is saved", () => {
+  const saved = aheadOfDisk("x".repeat(1_000));
+  saved.step({ kind: "snapshot_saved", meta: snapshot([1, 1]) });
+  for (const harness of [aheadOfDisk("x".repeat(900)), saved]) {
+    const request = harness.propose("a line");
+    assertEquals(harness.acknowledge().end(request), "applied");
+  }
 });

@@ -1,0 +1,63 @@
+// Under sustained large writes, the snapshots of real nodes keep the log in memory short.
+
+import { assertEquals, assertLessOrEqual } from "@std/assert";
+import { connect } from "@raftkv/client";
+import { LIMITS } from "@raftkv/core";
+import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
+import type { VirtualCluster } from "../../../sim/nodes/site/virtual_cluster.ts";
+import { Process } from "../../../sim/nodes/world/process.ts";
+import { slow } from "../../support/needs.ts";
+import { withMachines } from "./three_nodes.ts";
+
+const MIB = 2 ** 20;
+const VALUE = "v".repeat(1_000_000);
+const WRITERS = 4;
+const WRITES_EACH = 25;
+/** Half of the quota, the margin of 16 MiB, and two batches of 8 MiB, in writes. */
+const WRITES_BETWEEN_SNAPSHOTS_MAX = 48 * MIB / VALUE.length;
+
+function clientOf(
+  { world, network, leader, application: { token } }: VirtualCluster,
+  name: string,
+) {
+  const process = new Process(world, "10.1.1.1");
+  const program = { network, process, prng: world.prngFor(name), endpoints: [leader!.url], token };
+  return connect(connectOptionsOf({ ...program, timeoutMs: 60_000 }, "HTTP"));
+}
+
+const DISKS = [
+  { name: "equal disks", leaderSyncMs: 10, followerSyncMs: 10 },
+  { name: "a slow disk of the leader", leaderSyncMs: 100, followerSyncMs: 10 },
+  { name: "a slow disk of a follower", leaderSyncMs: 10, followerSyncMs: 40 },
+];
+
+for (const { name, leaderSyncMs, followerSyncMs } of DISKS) {
+  slow.test(`large writes with ${name} do not outrun snapshots, end a lease or cause an election`, () =>
+    withMachines(async (site, storm) => {
+      site.flags = { ...site.flags, "quota-bytes": `${32 * MIB}` };
+      await storm.setUp();
+      await site.world.until(() => site.isSetUp);
+      const [kv, leader] = [clientOf(site, "writer"), site.leader!];
+      for (let count = 0; count < 20; count++) await kv.put(`app/${count}`, VALUE);
+      leader.drive.syncMs = leaderSyncMs;
+      [...site.members].find((machine) => machine !== leader)!.drive.syncMs = followerSyncMs;
+      const statuses = () => [...site.members].map(({ run }) => run!.node!.service.status());
+      const terms = statuses().map(({ term }) => term);
+      const lease = await clientOf(site, "holder").lease({ ttl: 3 });
+      await kv.put("app/leased", "text", { lease });
+      // For each snapshot of each node, the writes that ended while it was the newest.
+      const writesAfter = new Map<string, number>();
+      await Promise.all(Array.from({ length: WRITERS }, async () => {
+        for (let count = 0; count < WRITES_EACH; count++) {
+          await kv.put("app/0", VALUE);
+          for (const [at, { snapshotIndex }] of statuses().entries()) {
+            const key = `${at}/${snapshotIndex}`;
+            writesAfter.set(key, (writesAfter.get(key) ?? 0) + 1);
+          }
+        }
+      }));
+      assertLessOrEqual(Math.max(...writesAfter.values()), WRITES_BETWEEN_SNAPSHOTS_MAX);
+      assertEquals((await kv.get("app/leased"))?.value, "text");
+      assertEquals(statuses().map(({ term }) => term), terms);
+    }, { syncMs: 10, segmentBytes: LIMITS.segmentBytesMax, snapshotLogBytes: 8 * MIB }));
+}
