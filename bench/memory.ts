@@ -1,5 +1,6 @@
 // Compares the peak resident memory of three nodes with the rule of docs/sizing.md, on Linux:
-// `deno task bench memory [LOAD...]`. It fails if a node exceeds the rule.
+// `deno task bench memory [LOAD...]`. After each load it kills the nodes and starts them again. It fails
+// if a node exceeds the rule under the load or in the restart.
 
 import { setTimeout } from "node:timers/promises";
 import { connect, KvError, put } from "@raftkv/client";
@@ -7,27 +8,50 @@ import { openKv } from "@raftkv/denokv";
 import { allowanceWithin, residentBytesMaxOf } from "@raftkv/server/memory";
 import { Cluster } from "../tests/support/harness/processes/cluster.ts";
 import { burst, overHttp1, overHttp2, overWebSocket } from "./memory_burst.ts";
+import { fillWithDocuments, overwriteLargeKey, overwriteSmallKeys } from "./memory_log.ts";
 import { peakBytesOf } from "./peak_memory.ts";
 import { exitIfHelpIsWanted } from "./help.ts";
 
 exitIfHelpIsWanted(import.meta);
 
 const MIB = 2 ** 20;
-const QUOTA = ["--quota-bytes", `${128 * MIB}`];
-const SMALL_MEMORY_BYTES = 512 * MIB;
-const SMALL_MEMORY = ["--memory-bytes", `${SMALL_MEMORY_BYTES}`];
 const PATIENT = { timeoutMs: 60_000 };
 
-const LOADS: Readonly<
-  Record<string, readonly [flags: string[], (cluster: Cluster) => Promise<void>]>
-> = {
-  expiring: [[], refresh],
+type Step = (cluster: Cluster) => Promise<void>;
+
+/** The flags of the nodes, and the allowance for large requests that the rule then includes. */
+interface Size {
+  readonly flags: readonly string[];
+  readonly allowanceBytes?: number;
+}
+
+const QUOTA: Size = { flags: ["--quota-bytes", `${128 * MIB}`] };
+const HALF_GIB = sizeForBursts(512 * MIB);
+const ONE_GIB = sizeForBursts(1_024 * MIB);
+
+const burstHttp1: Step = (cluster) => burst(cluster, overHttp1);
+const burstHttp2: Step = (cluster) => burst(cluster, overHttp2);
+const burstWebSocket: Step = (cluster) => burst(cluster, overWebSocket);
+
+const LOADS: Readonly<Record<string, readonly [Size, ...Step[]]>> = {
+  expiring: [{ flags: [] }, refresh],
   small: [QUOTA, (cluster) => fillAndInstall(cluster, { valueBytes: 100, keysPerWrite: 128 })],
   large: [QUOTA, (cluster) => fillAndInstall(cluster, { valueBytes: 250_000, keysPerWrite: 1 })],
-  "burst-http1": [SMALL_MEMORY, (cluster) => burst(cluster, overHttp1)],
-  "burst-http2": [SMALL_MEMORY, (cluster) => burst(cluster, overHttp2)],
-  "burst-websocket": [SMALL_MEMORY, (cluster) => burst(cluster, overWebSocket)],
+  "long-log": [QUOTA, overwriteSmallKeys],
+  "burst-http1": [HALF_GIB, burstHttp1],
+  "burst-http2": [HALF_GIB, burstHttp2],
+  "burst-websocket": [HALF_GIB, burstWebSocket],
+  "full-burst-http1": [ONE_GIB, fillWithDocuments, burstHttp1],
+  "full-burst-http2": [ONE_GIB, fillWithDocuments, burstHttp2],
+  "full-burst-websocket": [ONE_GIB, fillWithDocuments, burstWebSocket],
+  "full-overwrites": [ONE_GIB, fillWithDocuments, overwriteLargeKey],
+  "full-smallest": [HALF_GIB, fillWithDocuments, burstHttp1, overwriteLargeKey],
 };
+
+function sizeForBursts(memoryBytes: number): Size {
+  const flags = ["--memory-bytes", `${memoryBytes}`];
+  return { flags, allowanceBytes: allowanceWithin(memoryBytes) };
+}
 
 /** Writes 100,000 expiring keys of 100 bytes every 30 seconds, for ten minutes. */
 async function refresh({ urls }: Cluster): Promise<void> {
@@ -84,21 +108,30 @@ if (!Deno.args.every((name) => Object.hasOwn(LOADS, name))) {
 }
 
 for (const name of Deno.args.length > 0 ? Deno.args : Object.keys(LOADS)) {
-  const [flags, load] = LOADS[name]!;
+  const [{ flags, allowanceBytes }, ...steps] = LOADS[name]!;
   await using cluster = await Cluster.start(flags);
   let storeBytes = 0;
-  const loading = load(cluster).then(() => true);
+  const loading = Array.fromAsync(steps, (step) => step(cluster)).then(() => true);
   for (let isDone = false; !isDone;) {
     isDone = await Promise.race([loading, setTimeout(1_000, false)]);
     const status = await cluster.running[0]!.client.status().catch(() => null);
     storeBytes = Math.max(storeBytes, status?.memory?.usedBytes ?? 0);
   }
-  const allowanceBytes = flags === SMALL_MEMORY ? allowanceWithin(SMALL_MEMORY_BYTES) : 0;
   const ruleBytes = residentBytesMaxOf(storeBytes, allowanceBytes);
-  const peaks = cluster.nodes.map(({ pid }) => peakBytesOf(pid!));
-  const [store, rule, ...nodes] = [storeBytes, ruleBytes, ...peaks].map((bytes) =>
-    Math.round(bytes / MIB)
+  const peaks = () => cluster.nodes.map(({ pid }) => peakBytesOf(pid!));
+  const running = peaks();
+  await Promise.all(cluster.nodes.map((node) => node.kill()));
+  for (const node of cluster.nodes) node.start();
+  // A linearizable read waits until its node has replayed the log.
+  for (const { client } of cluster.nodes) await client.get("any", PATIENT);
+  const restarted = peaks();
+  console.log(
+    `${name}: store ${inMib(storeBytes)}, rule ${inMib(ruleBytes)}, ` +
+      `resident ${inMib(...running)}, restart ${inMib(...restarted)}`,
   );
-  console.log(`${name}: store ${store} MiB, rule ${rule} MiB, resident ${nodes.join(", ")} MiB`);
-  if (Math.max(...peaks) > ruleBytes) Deno.exitCode = 1;
+  if (Math.max(...running, ...restarted) > ruleBytes) Deno.exitCode = 1;
+}
+
+function inMib(...sizesBytes: readonly number[]): string {
+  return `${sizesBytes.map((bytes) => Math.round(bytes / MIB)).join(", ")} MiB`;
 }
