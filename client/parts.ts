@@ -49,6 +49,8 @@ export function createParts(
     timers,
     random,
     needsFetch,
+    // A client that hedges this early cannot wait until a dropped socket turns suspect.
+    redialAfterMs: own.attemptStepMs,
     store: () => endpoints.stores.current,
     mayBeProxy: (endpoint) => endpoints.proxyUrls.includes(endpoint),
     onAnnounced: (endpoint, from) => void discovery.onResponse(endpoint, from),

@@ -121,7 +121,7 @@ export interface Attempt {
   readonly isRenewal?: boolean;
   /** Called if a socket carries it. The argument tells whether that has shown signs of life since. */
   readonly onSocket?: (isHeard: () => boolean) => void;
-  /** Called if it waits at a node without a leader, and the endpoint has led to a node that has one. */
+  /** Called if a new socket has replaced its own, which was dropped or whose node has no leader. */
   readonly onStranded?: (() => void) | undefined;
 }
 

@@ -21,7 +21,7 @@ import type { OpenWatch } from "./watch_stream.ts";
 /** The options of {@linkcode Connections}. */
 export type ConnectionsContext = Pick<
   ChannelContext,
-  "timers" | "random" | "store" | "mayBeProxy" | "onAnnounced" | "needsFetch"
+  "timers" | "random" | "store" | "mayBeProxy" | "onAnnounced" | "needsFetch" | "redialAfterMs"
 >;
 
 /** The channels of one client. */

@@ -9,8 +9,11 @@ export const KEEP_MS = 60_000;
 /** The time after which a dial or a ping is slow. The client then also tries HTTP. */
 export const SLOW_MS = 1_000;
 
-/** The shortest time for which the check of an idle socket delays HTTP. */
+/** The shortest time for which the check of a socket delays the use of another connection. */
 export const CHECK_MS_MIN = 50;
+
+/** The time that one character of a frame is allowed to take, which is that of a link of 64 kbit/s. */
+export const CHARACTER_MS = 1 / 8;
 
 /**
  * The time for which the client waits for a node that no request needs. A silent node is dialed again at

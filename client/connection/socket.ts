@@ -31,10 +31,12 @@ export type SocketMessage = Readonly<Record<string, unknown>>;
 /** Called with each message of a request or watch, and with null when the connection has ended. */
 export interface Listener {
   (message: SocketMessage | null): void;
-  /** Called if its node has no leader, and another socket has found a node that has one. */
+  /** Called if a new socket has replaced its own, which was dropped or whose node has no leader. */
   onStranded?: (() => void) | undefined;
   /** The time at which the socket has taken its request. */
   sentMs?: number;
+  /** The length of the frame that carries its request, in characters. */
+  frameLength?: number;
 }
 
 /** The greatest number of messages in a frame. */
@@ -133,9 +135,17 @@ export class Socket {
   }
 
   #flush(): void {
-    for (const messages of framesOf(this.#outgoing?.splice(0) ?? [])) {
+    const outgoing = this.#outgoing?.splice(0) ?? [];
+    // The waiting messages have the most recent ids, in order.
+    let id = this.#ids - outgoing.length;
+    for (const messages of framesOf(outgoing)) {
       const [first = ""] = messages;
-      this.#context.send(messages.length === 1 ? first : `[${messages.join(",")}]`);
+      const frame = messages.length === 1 ? first : `[${messages.join(",")}]`;
+      for (const _ of messages) {
+        const listener = this.#requests.get(++id);
+        if (listener !== undefined) listener.frameLength = frame.length;
+      }
+      this.#context.send(frame);
     }
   }
 }

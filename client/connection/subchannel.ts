@@ -3,7 +3,7 @@
 import { OPERATIONS } from "@raftkv/core/api";
 import type { Timers } from "../time/timers.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
-import { SLOW_MS } from "./limits.ts";
+import { CHARACTER_MS, SLOW_MS } from "./limits.ts";
 import { type ClientSocket, type OpenSocket, Socket, type SocketMessage } from "./socket.ts";
 import { type Doubt, nextSocketState, type SocketEvent, type SocketState } from "./states.ts";
 
@@ -116,6 +116,15 @@ export class Subchannel {
   /** Whether it is ready, and a message has arrived after a time. */
   isHeardSince(timeMs: number): boolean {
     return this.#heardMs > timeMs && this.state.kind === "ready";
+  }
+
+  /**
+   * Returns the time until the node will have owed a message for `limitMs`. A node responds only to whole
+   * frames, so the limit is longer if a slow link could still be carrying the oldest request.
+   */
+  remainingSilenceMs(limitMs: number): number {
+    const [oldest] = this.socket.requests.values();
+    return Math.max(limitMs, (oldest?.frameLength ?? 0) * CHARACTER_MS) - this.#ageOf(this.#owedMs);
   }
 
   /** Pings a node that has been slow to respond. Its answer tells a slow request from a dead connection. */
