@@ -61,11 +61,13 @@ export function http2Fetch(tls: TlsOptions = {}): FetchPool | null {
   return hasNodeModules() ? node.http2Fetch(tls) : null;
 }
 
-/** Returns a check of whether a proxy or a mock may be waiting for a client's HTTP requests to an endpoint. */
+/** Returns a check of whether a proxy, a mock or a tracer may be waiting for a client's HTTP requests to an endpoint. */
 export function interceptionOf(tls: TlsOptions | undefined): (endpoint: string) => boolean {
   const runtime = runtimeOf();
-  if (runtime === "deno") return deno.interception();
-  return runtime === "node" && hasNodeModules() ? () => node.isIntercepted(tls) : () => true;
+  const isIntercepted = runtime === "deno"
+    ? deno.interception()
+    : () => runtime !== "node" || !hasNodeModules() || node.isIntercepted(tls);
+  return (endpoint) => web.hasTracer() || isIntercepted(endpoint);
 }
 
 /** Whether the program may connect to a URL without a prompt. */

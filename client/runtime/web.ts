@@ -54,3 +54,11 @@ export function isFetchReplaced(mark: string): boolean {
   const { fetch } = globalThis;
   return typeof fetch !== "function" || !Function.prototype.toString.call(fetch).includes(mark);
 }
+
+/**
+ * Whether `OTEL_DENO` or an OpenTelemetry SDK has registered a tracer. A tracer records HTTP requests and
+ * adds `traceparent` to them, but does not see the messages of a WebSocket.
+ */
+export function hasTracer(): boolean {
+  return Reflect.get(globalThis, Symbol.for("opentelemetry.js.api.1"))?.trace !== undefined;
+}

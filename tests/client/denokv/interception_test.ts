@@ -1,4 +1,4 @@
-// Deno KV keeps HTTP where a proxy or a mock may be waiting for its requests. Nothing here connects.
+// Deno KV keeps HTTP where a proxy, a mock or a tracer may be waiting for its requests. Nothing here connects.
 
 import { assertEquals } from "@std/assert";
 import { Program } from "../../support/harness/program.ts";
@@ -33,6 +33,9 @@ needs("node", "node-newest").test("each runtime tells where Deno KV must keep HT
   for (const command of [denoWithEnv, ["node"], ["node-newest"]]) {
     assertEquals(await keptBy(command), []);
     assertEquals(await keptBy(command, { setUp: "globalThis.fetch = () => {}" }), ENDPOINTS);
+    const api = 'globalThis[Symbol.for("opentelemetry.js.api.1")]';
+    assertEquals(await keptBy(command, { setUp: `${api} = { trace: {} }` }), ENDPOINTS);
+    assertEquals(await keptBy(command, { setUp: `${api} = { metrics: {} }` }), []);
   }
   assertEquals(await keptBy(DENO), ["https://kv.invalid"]);
   assertEquals(await keptBy(denoWithEnv, { env: PROXY }), ENDPOINTS.slice(1));
