@@ -1,7 +1,7 @@
 // Exchanges messages with one database of a cluster.
 
 import { KvError, type KvErrorCode, type Timers } from "@raftkv/client";
-import type { KvConnectClient } from "@raftkv/client/kv-connect";
+import { type KvConnectClient, onAbort } from "@raftkv/client/kv-connect";
 import {
   ATOMIC_WRITE,
   ATOMIC_WRITE_OUTPUT,
@@ -29,7 +29,14 @@ const WRONG_REQUEST: ReadonlySet<KvErrorCode> = new Set([
   "value_too_large",
 ]);
 
-/** One database, with the client that it owns. */
+/** A client, which other handles may be using too. */
+export interface ClientUse {
+  readonly client: KvConnectClient;
+  /** Ends this use of the client. It is called once. */
+  readonly release: () => Promise<void>;
+}
+
+/** The requests and watches of one handle of a database. */
 export class Connection {
   readonly timers: Timers;
   /** Returns random numbers in [0, 1). */
@@ -40,14 +47,18 @@ export class Connection {
   readonly obstacle: () => Error | undefined;
   readonly #client: KvConnectClient;
   readonly #name: string;
+  readonly #release: () => Promise<void>;
+  readonly #closed = new AbortController();
+  #released: Promise<void> | undefined;
 
-  constructor(client: KvConnectClient, name: string) {
+  constructor({ client, release }: ClientUse, name: string) {
     this.timers = client.timers;
     this.random = client.random;
     this.dateMs = () => client.timers.dateMs?.() ?? Date.now();
     this.obstacle = () => client.obstacle;
     this.#client = client;
     this.#name = name;
+    this.#release = release;
   }
 
   /** Reads ranges at one revision. */
@@ -55,12 +66,14 @@ export class Connection {
     for (const { start = "", end = "" } of limited(ranges, "ranges")) {
       for (const bound of [start, end]) limited(bound, "readKeyBytes");
     }
+    this.#closed.signal.throwIfAborted();
     const response = this.#client.read(this.#name, SNAPSHOT_READ.encode({ ranges }));
     return SNAPSHOT_READ_OUTPUT.decode(await withTypeErrors(response)).ranges ?? [];
   }
 
   /** Applies a write at most once. */
   async write(write: AtomicWrite): Promise<AtomicWriteOutput> {
+    this.#closed.signal.throwIfAborted();
     const response = this.#client.write(this.#name, ATOMIC_WRITE.encode(write));
     return ATOMIC_WRITE_OUTPUT.decode(await withTypeErrors(response));
   }
@@ -71,15 +84,24 @@ export class Connection {
     signal: AbortSignal,
   ): AsyncGenerator<(KvEntry | undefined)[]> {
     const message = WATCH.encode({ keys: keys.map((key) => ({ key })) });
-    for await (const frame of this.#client.watch(this.#name, message, { signal })) {
-      if (frame.length === 0) continue;
-      yield (WATCH_OUTPUT.decode(frame).keys ?? []).map(({ entryIfChanged }) => entryIfChanged);
+    const signals = [signal, this.#closed.signal];
+    if (signals.some(({ aborted }) => aborted)) return;
+    const ended = new AbortController();
+    const unlisten = signals.map((each) => onAbort(each, () => ended.abort()));
+    try {
+      for await (const frame of this.#client.watch(this.#name, message, { signal: ended.signal })) {
+        if (frame.length === 0) continue;
+        yield (WATCH_OUTPUT.decode(frame).keys ?? []).map(({ entryIfChanged }) => entryIfChanged);
+      }
+    } finally {
+      for (const each of unlisten) each();
     }
   }
 
-  /** Closes the client. */
+  /** Ends its watches, refuses further requests, and releases the client. */
   close(): Promise<void> {
-    return this.#client.close();
+    this.#closed.abort(new DOMException("The client is closed", "AbortError"));
+    return this.#released ??= this.#release();
   }
 }
 

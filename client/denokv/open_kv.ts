@@ -3,7 +3,7 @@
 import type { ConnectOptions, TokenSource } from "@raftkv/client";
 import { checkDatabaseName, KvConnectClient } from "@raftkv/client/kv-connect";
 import { ClusterKv } from "./cluster_kv.ts";
-import { Connection } from "./connection.ts";
+import { type ClientUse, Connection } from "./connection.ts";
 import { Database } from "./database.ts";
 import type { DenoKv } from "./deno_kv.ts";
 import { checkSerializer } from "./serializer.ts";
@@ -26,8 +26,16 @@ export function openKv(options: OpenKvOptions<TokenSource>): Promise<DenoKv> {
       throw new TypeError('Cannot open the database: Expected { endpoints: ["http://…"] }');
     }
     const { database = "default" } = options;
-    checkDatabaseName(database);
-    checkSerializer();
-    resolve(new ClusterKv(new Database(new Connection(new KvConnectClient(options), database))));
+    resolve(openHandle(database, () => {
+      const client = new KvConnectClient(options);
+      return { client, release: () => client.close() };
+    }));
   });
+}
+
+/** Returns a handle of a database. It acquires a client only after checking the name and the runtime. */
+export function openHandle(database: string, acquire: () => ClientUse): DenoKv {
+  checkDatabaseName(database);
+  checkSerializer();
+  return new ClusterKv(new Database(new Connection(acquire(), database)));
 }

@@ -8,7 +8,7 @@
  * It also reads `RAFTKV_DATABASE`, `DENO_KV_ACCESS_TOKEN`, and the files of `RAFTKV_CACERT`,
  * `RAFTKV_CLIENT_CERT` and `RAFTKV_CLIENT_KEY`. A path still opens a local database.
  * Without `DENO_KV_ACCESS_TOKEN` it reads the file of `RAFTKV_TOKEN_FILE`, and reads it again when a node
- * refuses the token.
+ * refuses the token. Handles that are opened with the same credentials share their connections.
  *
  * Deno does not preload modules in workers. A worker opens the same database with Deno's own client,
  * unless it imports this module.
@@ -17,11 +17,14 @@
  */
 
 import type { TokenSource } from "@raftkv/client";
+import { isTestRun } from "@raftkv/client/runtime/internal";
 import { AtomicBuilder } from "./atomic_builder.ts";
 import { ClusterKv } from "./cluster_kv.ts";
+import type { DenoKv } from "./deno_kv.ts";
 import { KvU64 } from "./kv_u64.ts";
 import { ListIterator } from "./list_iterator.ts";
-import { openKv, type OpenKvOptions } from "./open_kv.ts";
+import { openHandle, openKv, type OpenKvOptions } from "./open_kv.ts";
+import { SharedClient } from "./shared_client.ts";
 
 const TLS_VARIABLES = { ca: "RAFTKV_CACERT", cert: "RAFTKV_CLIENT_CERT", key: "RAFTKV_CLIENT_KEY" };
 
@@ -35,6 +38,8 @@ if (endpoints.length === 0) {
 }
 const defaultUrl = `${endpoints[0]}/deno/${variable("RAFTKV_DATABASE") ?? "default"}`;
 const builtIn: ((path: string) => Promise<unknown>) | undefined = Reflect.get(Deno, "openKv");
+/** The client of the most recent handle. Earlier clients live on for as long as their handles do. */
+let latest: { readonly credentials: string; readonly client: SharedClient } | undefined;
 
 // Without this, a worker or a child process would silently get a local file.
 Deno.env.set("DENO_KV_DEFAULT_PATH", defaultUrl);
@@ -50,9 +55,38 @@ for (const [name, own] of Object.entries(classes)) if (!(name in Deno)) define(n
 
 async function open(path?: string | null): Promise<unknown> {
   const database = databaseAt(path ?? defaultUrl);
-  if (database !== undefined) return await openKv({ ...connectOptions(), database });
+  if (database !== undefined) return await openInCluster(database);
   if (builtIn !== undefined) return await builtIn(path!);
   throw new TypeError(`Cannot open "${path}": A database outside the cluster needs --unstable-kv`);
+}
+
+function openInCluster(database: string): DenoKv | Promise<DenoKv> {
+  const options = connectOptions();
+  // The sanitizer expects a test's close() to free all that the test has opened, and nothing else.
+  if (isTestRun()) return openKv({ ...options, database });
+  return openHandle(database, () => {
+    const credentials = credentialsOf(options);
+    if (latest?.credentials !== credentials || !latest.client.isReusable) {
+      latest = { credentials, client: new SharedClient(options) };
+    }
+    return latest.client.acquire();
+  });
+}
+
+/** Returns a text that changes whenever the token or a certificate does. */
+function credentialsOf({ token, tls }: OpenKvOptions<TokenSource>): string {
+  const file = typeof token === "function" ? variable("RAFTKV_TOKEN_FILE") : undefined;
+  return JSON.stringify([tls, file, file === undefined ? token : peekTokenFile(file)]);
+}
+
+function peekTokenFile(file: string): string | null {
+  try {
+    // A pipe can be read only once, and the client needs that read.
+    return Deno.statSync(file).isFile ? Deno.readTextFileSync(file) : null;
+  } catch {
+    // The client reports the cause if a node asks for a token.
+    return null;
+  }
 }
 
 /** Returns the name of the database if a path is a URL of one at an endpoint. */

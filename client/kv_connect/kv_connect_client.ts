@@ -94,6 +94,11 @@ export class KvConnectClient implements AsyncDisposable {
     return this.#requester.obstacle;
   }
 
+  /** Whether requests fail because endpoints lead to another store than the one that this client uses. */
+  get hasStoreConflict(): boolean {
+    return this.#endpoints.stores.split !== null || this.#endpoints.lacksNode;
+  }
+
   /** Sends the request of a metadata exchange. */
   metadata(database: string, message: Uint8Array): Promise<DatabaseMetadata> {
     const call = { op: "kvConnect", fields: { database }, message, prefer: "any" } as const;

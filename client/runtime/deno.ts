@@ -88,7 +88,7 @@ export function interception(): (endpoint: string) => boolean {
  * Whether this is `deno test`, whose sanitizer would blame a test for the socket of a shared database. The
  * name is private. If it changes, Deno KV always uses HTTP.
  */
-function isTestRun(): boolean {
+export function isTestRun(): boolean {
   const test: { readonly name: string } | undefined = Reflect.get(deno(), "test");
   return test !== undefined && test.name !== "noopTest";
 }

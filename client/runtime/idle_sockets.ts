@@ -37,7 +37,8 @@ export function keeper(): (socket: ClientSocket, url: string) => ClientSocket {
   };
 }
 
-function unreferenced<Timer>(timer: Timer): Timer {
+/** Keeps a timer of the runtime from holding the process alive. */
+export function unreferenced<Timer>(timer: Timer): Timer {
   const { Deno: deno } = globalThis as { readonly Deno?: { unrefTimer(timer: number): void } };
   if (typeof timer === "number") deno?.unrefTimer(timer);
   else (timer as { unref?(): void }).unref?.();

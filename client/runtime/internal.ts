@@ -1,10 +1,12 @@
 /**
- * The client's connections in Deno, for the command line. Any release may change these names.
+ * The client's connections in Deno, for the command line and the preload of Deno KV.
+ * Any release may change these names.
  *
  * @module
  */
 
 export type { Lookups } from "../connection/lookups.ts";
-export { denoSockets, sendingOnce } from "./deno.ts";
+export { unreferenced } from "./idle_sockets.ts";
+export { denoSockets, isTestRun, sendingOnce } from "./deno.ts";
 export { fetchLookups } from "./deno_lookups.ts";
 export { proxyFor } from "./deno_proxy.ts";
