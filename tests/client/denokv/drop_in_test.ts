@@ -124,7 +124,13 @@ slow.test("the preload follows a token file, unless it has a token or may not lo
   site.files.write("app.ts", ROTATING_APP);
   const run = async (flags: readonly string[], variables = {}) => {
     const file = site.files.write("app.token", `${token}\n`);
-    const env = { RAFTKV_ENDPOINTS: node.url, RAFTKV_TOKEN_FILE: file, ...variables };
+    // Another test in this process may have set a token.
+    const env = {
+      RAFTKV_ENDPOINTS: node.url,
+      RAFTKV_TOKEN_FILE: file,
+      DENO_KV_ACCESS_TOKEN: "",
+      ...variables,
+    };
     const preload = import.meta.resolve("@raftkv/denokv/preload");
     const args = ["run", "-qRWNES", ...flags, "-c", `${CHECKOUT}/deno.json`, "--preload", preload];
     await using program = new Program(Deno.execPath(), [...args, "app.ts"], {
