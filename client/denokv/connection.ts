@@ -32,6 +32,8 @@ const WRONG_REQUEST: ReadonlySet<KvErrorCode> = new Set([
 /** A client, which other handles may be using too. */
 export interface ClientUse {
   readonly client: KvConnectClient;
+  /** Identifies the handle to a client that is shared. */
+  readonly caller?: object;
   /** Ends this use of the client. It is called once. */
   readonly release: () => Promise<void>;
 }
@@ -46,17 +48,19 @@ export class Connection {
   /** Returns the reason why requests are being retried. */
   readonly obstacle: () => Error | undefined;
   readonly #client: KvConnectClient;
+  readonly #caller: object | undefined;
   readonly #name: string;
   readonly #release: () => Promise<void>;
   readonly #closed = new AbortController();
   #released: Promise<void> | undefined;
 
-  constructor({ client, release }: ClientUse, name: string) {
+  constructor({ client, caller, release }: ClientUse, name: string) {
     this.timers = client.timers;
     this.random = client.random;
     this.dateMs = () => client.timers.dateMs?.() ?? Date.now();
     this.obstacle = () => client.obstacle;
     this.#client = client;
+    this.#caller = caller;
     this.#name = name;
     this.#release = release;
   }
@@ -67,14 +71,16 @@ export class Connection {
       for (const bound of [start, end]) limited(bound, "readKeyBytes");
     }
     this.#closed.signal.throwIfAborted();
-    const response = this.#client.read(this.#name, SNAPSHOT_READ.encode({ ranges }));
+    const message = SNAPSHOT_READ.encode({ ranges });
+    const response = this.#client.read(this.#name, message, { caller: this.#caller });
     return SNAPSHOT_READ_OUTPUT.decode(await withTypeErrors(response)).ranges ?? [];
   }
 
   /** Applies a write at most once. */
   async write(write: AtomicWrite): Promise<AtomicWriteOutput> {
     this.#closed.signal.throwIfAborted();
-    const response = this.#client.write(this.#name, ATOMIC_WRITE.encode(write));
+    const message = ATOMIC_WRITE.encode(write);
+    const response = this.#client.write(this.#name, message, { caller: this.#caller });
     return ATOMIC_WRITE_OUTPUT.decode(await withTypeErrors(response));
   }
 

@@ -33,12 +33,14 @@ export class SharedClient {
   acquire(): ClientUse {
     clearTimeout(this.#timer);
     this.#handles++;
-    return { client: this.#client, release: () => Promise.resolve(this.#release()) };
+    return { client: this.#client, caller: {}, release: () => Promise.resolve(this.#release()) };
   }
 
   #release(): void {
     if (--this.#handles > 0) return;
     this.#timer = unreferenced(setTimeout(() => {
+      // A fake `clearTimeout` does not cancel a real timer.
+      if (this.#handles > 0) return;
       this.#isClosed = true;
       void this.#client.close();
     }, LINGER_MS));

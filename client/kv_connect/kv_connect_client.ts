@@ -42,6 +42,17 @@ export interface DatabaseMetadata {
   readonly endpoints: readonly { readonly url: string }[];
 }
 
+/** The options of a read or a write. */
+interface MessageOptions {
+  /**
+   * Identifies one of several callers that share the client. Each has a queue of its own, so that one
+   * caller's burst does not delay the others.
+   */
+  readonly caller?: object | undefined;
+}
+
+type Limiters = Readonly<Record<"reads" | "writes", Limiter>>;
+
 /** A connection to the databases of a cluster. Its requests reject with a `KvError`. */
 export class KvConnectClient implements AsyncDisposable {
   /** Its clock and timers. */
@@ -54,7 +65,8 @@ export class KvConnectClient implements AsyncDisposable {
   readonly #requesterOn: (fetch: Fetch) => Requester;
   readonly #requester: Requester;
   readonly #timeoutMs: number;
-  readonly #limiters: Readonly<Record<"reads" | "writes" | "watches", Limiter>>;
+  readonly #limiters: Limiters & { readonly watches: Limiter };
+  readonly #callers = new WeakMap<object, Limiters>();
   readonly #pools: WatchPools;
   readonly #release: () => Promise<void>;
   /** The time of the last large response. */
@@ -74,8 +86,6 @@ export class KvConnectClient implements AsyncDisposable {
       { closed: this.#closing.signal, attemptStepMs: ATTEMPT_STEP_MS, needsFetch },
     );
     const { timers, random, endpoints, discovery, timeoutMs, token } = context;
-    const limiter = () =>
-      new Limiter({ timers, slots: IN_FLIGHT_MAX, obstacle: () => this.obstacle });
     this.timers = timers;
     this.random = random;
     this.#endpoints = endpoints;
@@ -84,7 +94,7 @@ export class KvConnectClient implements AsyncDisposable {
     this.#requesterOn = (fetch) =>
       new Requester({ ...context, send: (endpoint, attempt) => send(endpoint, attempt, fetch) });
     this.#requester = requester;
-    this.#limiters = { reads: limiter(), writes: limiter(), watches: limiter() };
+    this.#limiters = { reads: this.#limiter(), writes: this.#limiter(), watches: this.#limiter() };
     this.#pools = new WatchPools({ ...options, token }, fetch);
     this.#release = release;
   }
@@ -106,9 +116,9 @@ export class KvConnectClient implements AsyncDisposable {
   }
 
   /** Sends a `SnapshotRead`, and returns the `SnapshotReadOutput`. */
-  read(database: string, message: Uint8Array): Promise<Uint8Array> {
+  read(database: string, message: Uint8Array, options: MessageOptions = {}): Promise<Uint8Array> {
     const call = { op: "snapshotRead", fields: { database }, message, prefer: "leader" } as const;
-    return this.#limiters.reads.run({ timeoutMs: this.#timeoutMs }, async (timeoutMs) => {
+    return this.#limit("reads", options, async (timeoutMs) => {
       const isSmall = message.length <= SMALL_BYTES_MAX &&
         this.timers.nowMs() - this.#largeReadMs >= LARGE_READS_MS;
       const output = await this.#requester.read({ ...call, isSmall, check: isBytes }, {
@@ -126,11 +136,12 @@ export class KvConnectClient implements AsyncDisposable {
   }
 
   /** Sends an `AtomicWrite`, and returns the `AtomicWriteOutput`. */
-  write(database: string, message: Uint8Array): Promise<Uint8Array> {
+  write(database: string, message: Uint8Array, options: MessageOptions = {}): Promise<Uint8Array> {
     const call = { op: "atomicWrite", fields: { database }, message, prefer: "leader" } as const;
     const isSmall = message.length <= SMALL_BYTES_MAX;
-    return this.#limiters.writes.run(
-      { timeoutMs: this.#timeoutMs },
+    return this.#limit(
+      "writes",
+      options,
       (timeoutMs) => this.#requester.write({ ...call, isSmall, check: isBytes }, { timeoutMs }),
     );
   }
@@ -178,10 +189,25 @@ export class KvConnectClient implements AsyncDisposable {
   }
 
   #read<T>(call: Call<T>): Promise<T> {
-    return this.#limiters.reads.run(
-      { timeoutMs: this.#timeoutMs },
-      (timeoutMs) => this.#requester.read(call, { timeoutMs }),
-    );
+    return this.#limit("reads", {}, (timeoutMs) => this.#requester.read(call, { timeoutMs }));
+  }
+
+  /** Runs work once its caller and the client each have a free slot. */
+  #limit<T>(
+    kind: keyof Limiters,
+    { caller }: MessageOptions,
+    work: (timeoutMs: number) => Promise<T>,
+  ): Promise<T> {
+    const run = (timeoutMs: number) => this.#limiters[kind].run({ timeoutMs }, work);
+    if (caller === undefined) return run(this.#timeoutMs);
+    const own = this.#callers.get(caller) ?? { reads: this.#limiter(), writes: this.#limiter() };
+    this.#callers.set(caller, own);
+    return own[kind].run({ timeoutMs: this.#timeoutMs }, run);
+  }
+
+  #limiter(): Limiter {
+    const { timers } = this;
+    return new Limiter({ timers, slots: IN_FLIGHT_MAX, obstacle: () => this.obstacle });
   }
 
   /** Yields the frames of a watch, from one node after another. */

@@ -96,6 +96,35 @@ heavy.test("the client closes only after its last handle, and the next handle ge
   assertEquals(await run(script, store.node), "ok 1\nok 2");
 });
 
+heavy.test("a handle that is opened under fake timers outlives the timer of the one before it", async () => {
+  await using store = await RaftKV.open(NODE);
+  const script = `
+    const first = await Deno.openKv(), real = { setTimeout, clearTimeout }, callbacks = [];
+    globalThis.setTimeout = (callback) => (callbacks.push(callback), real.setTimeout.call(null, () => {}));
+    await first.close();
+    globalThis.clearTimeout = () => {};
+    const second = await Deno.openKv();
+    Object.assign(globalThis, real);
+    for (const callback of callbacks) callback();
+    console.log(callbacks.length, await write(second));`;
+  assertEquals(await run(script, store.node), "1 ok");
+});
+
+heavy.test("a call does not wait behind the burst of another handle", async () => {
+  await using store = await RaftKV.open(NODE);
+  const script = `
+    const [busy, other] = [await Deno.openKv(), await Deno.openKv()];
+    await write(busy);
+    for (const call of [write, (kv) => kv.get(["k"])]) {
+      let finished = 0;
+      const burst = Array.from({ length: 1_000 }, () => call(busy).then(() => finished++));
+      await call(other);
+      console.log(finished < 500);
+      await Promise.all(burst);
+    }`;
+  assertEquals(await run(script, store.node), "true\ntrue");
+});
+
 heavy.test("a new handle uses a changed token, even while the old token is valid", async () => {
   await using site = new InProcessCluster();
   const { node: { url }, token } = await site.withTenant();
