@@ -200,14 +200,16 @@ export class KvConnectClient implements AsyncDisposable {
   ): Promise<T> {
     const run = (timeoutMs: number) => this.#limiters[kind].run({ timeoutMs }, work);
     if (caller === undefined) return run(this.#timeoutMs);
-    const own = this.#callers.get(caller) ?? { reads: this.#limiter(), writes: this.#limiter() };
+    const { reads, writes } = this.#limiters;
+    const own = this.#callers.get(caller) ??
+      { reads: this.#limiter(reads), writes: this.#limiter(writes) };
     this.#callers.set(caller, own);
     return own[kind].run({ timeoutMs: this.#timeoutMs }, run);
   }
 
-  #limiter(): Limiter {
+  #limiter(next?: Limiter): Limiter {
     const { timers } = this;
-    return new Limiter({ timers, slots: IN_FLIGHT_MAX, obstacle: () => this.obstacle });
+    return new Limiter({ timers, slots: IN_FLIGHT_MAX, obstacle: () => this.obstacle, next });
   }
 
   /** Yields the frames of a watch, from one node after another. */

@@ -13,6 +13,8 @@ export interface LimiterOptions {
   readonly holdMsMax?: number;
   /** Returns the reason why the running calls do not end, if it is known. */
   readonly obstacle?: () => Error | undefined;
+  /** The limiter in which its running calls wait again. A success there restarts the timeouts here. */
+  readonly next?: Limiter | undefined;
 }
 
 /** The end of a call's wait. */
@@ -78,9 +80,9 @@ export class Limiter {
 
   #waitForSlot({ timeoutMs, signal }: WaitOptions): Promise<number> {
     signal?.throwIfAborted();
-    const { timers } = this.#options;
+    const { timers, next = this } = this.#options;
     const arrivalMs = timers.nowMs();
-    const leftMs = () => Math.max(arrivalMs, this.#successMs) + timeoutMs - timers.nowMs();
+    const leftMs = () => Math.max(arrivalMs, next.#successMs) + timeoutMs - timers.nowMs();
     return new Promise((resolve, reject) => {
       const end = (settle: () => void) => {
         this.#unlink(waiter);

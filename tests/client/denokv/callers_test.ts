@@ -1,0 +1,29 @@
+// Handles that share a client of Deno KV each have a queue of their own. All times are virtual.
+
+import { assertGreater, assertLess } from "@std/assert";
+import { heavy } from "../../support/heavy.ts";
+import { FakeLink } from "./fake_link.ts";
+
+heavy.test("a caller's burst succeeds while its first calls wait behind other callers", async () => {
+  await using link = new FakeLink();
+  link.delayMs = 900;
+  const read = (count: number, caller: object) =>
+    Array.from({ length: count }, () => link.read(10, caller));
+  const others = Array.from({ length: 13 }, () => read(64, {})).flat();
+  const [timesMs] = await link.network.time.run(
+    Promise.all([Promise.all(read(100, {})), Promise.all(others)]),
+  );
+  assertGreater(Math.min(...timesMs), 10_000, "all of them waited for longer than their timeout");
+});
+
+Deno.test("in an outage, a caller's burst fails within one timeout", async () => {
+  await using link = new FakeLink();
+  const { time } = link.network;
+  link.delayMs = 60_000;
+  const caller = {};
+  const burst = Array.from({ length: 200 }, () => link.read(10, caller));
+  await time.run(
+    Promise.any(burst).then(() => Promise.reject(new Error("A read succeeded")), () => {}),
+  );
+  assertLess(time.nowMs(), 10_100);
+});
