@@ -6,6 +6,7 @@
  */
 
 import { isDatabaseName, OPERATIONS } from "@raftkv/core/api";
+import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
 import type { Fetch } from "../connection/http.ts";
 import type { TokenSource } from "../connection/access_token.ts";
 import type { Discovery } from "../nodes/discovery.ts";
@@ -31,9 +32,7 @@ export { backoffMs, onAbort };
 const ATTEMPT_STEP_MS = 1_500;
 /** The number of reads, of writes and of opening watches in flight. Each may take a connection. */
 const IN_FLIGHT_MAX = 64;
-/** The largest message that a node takes on a socket. Larger ones would delay the calls behind them. */
-const SMALL_BYTES_MAX = 32_768;
-/** After a larger response, reads use HTTP for this time, since more of the kind are likely. */
+/** After a response above `MESSAGE_BYTES_MAX`, reads use HTTP for this time, since more of the kind are likely. */
 const LARGE_READS_MS = 1_000;
 
 /** The response to a metadata exchange, as far as this client reads it. */
@@ -119,12 +118,12 @@ export class KvConnectClient implements AsyncDisposable {
   read(database: string, message: Uint8Array, options: MessageOptions = {}): Promise<Uint8Array> {
     const call = { op: "snapshotRead", fields: { database }, message, prefer: "leader" } as const;
     return this.#limit("reads", options, async (timeoutMs) => {
-      const isSmall = message.length <= SMALL_BYTES_MAX &&
+      const isSmall = message.length <= MESSAGE_BYTES_MAX &&
         this.timers.nowMs() - this.#largeReadMs >= LARGE_READS_MS;
       const output = await this.#requester.read({ ...call, isSmall, check: isBytes }, {
         timeoutMs,
       });
-      if (output.length > SMALL_BYTES_MAX) this.#largeReadMs = this.timers.nowMs();
+      if (output.length > MESSAGE_BYTES_MAX) this.#largeReadMs = this.timers.nowMs();
       return output;
     });
   }
@@ -138,7 +137,7 @@ export class KvConnectClient implements AsyncDisposable {
   /** Sends an `AtomicWrite`, and returns the `AtomicWriteOutput`. */
   write(database: string, message: Uint8Array, options: MessageOptions = {}): Promise<Uint8Array> {
     const call = { op: "atomicWrite", fields: { database }, message, prefer: "leader" } as const;
-    const isSmall = message.length <= SMALL_BYTES_MAX;
+    const isSmall = message.length <= MESSAGE_BYTES_MAX;
     return this.#limit(
       "writes",
       options,

@@ -4,6 +4,7 @@ import { type Context, Hono } from "hono";
 import { ApiError, FAILURES, type OperationName } from "@raftkv/core/api";
 import { Origins } from "../config/origins.ts";
 import type { Dispatcher } from "../etcd/protocol/dispatcher.ts";
+import type { Databases } from "../kv_connect/databases.ts";
 import { failureResponse } from "../listener/message.ts";
 import { apiErrorOf } from "../service/calls/error_response.ts";
 import { type Route, ROUTES } from "../operations/routes.ts";
@@ -13,7 +14,7 @@ import { messageOf, newResponse } from "./adapter.ts";
 import { auditHandler, CLUSTER_HANDLERS } from "./cluster_handlers.ts";
 import type { ApiErrorHandler, RouteHandler } from "./context.ts";
 import { cors } from "./cors.ts";
-import { type DenoKvOptions, denoKvRoutes } from "./deno_kv_routes.ts";
+import { denoKvRoutes } from "./deno_kv_routes.ts";
 import { etcdRoutes, foreignPathsOf } from "./etcd_routes.ts";
 import { authenticate, both } from "./middleware.ts";
 import { getPath } from "./mounting.ts";
@@ -33,7 +34,7 @@ export interface AppOptions {
   /** The web pages that may use the API besides the node's own; none if not given. */
   readonly origins?: Origins | undefined;
   /** The databases of Deno KV, if the app serves them. */
-  readonly denoKv?: DenoKvOptions;
+  readonly denoKv?: Databases;
   /** The calls of etcd's API, if the app serves its JSON gateway. */
   readonly etcd?: Dispatcher;
   /** The receiver of WebSockets, if the app accepts them. */

@@ -10,7 +10,7 @@ import { duration } from "../operations/fields.ts";
 import { idempotencyKey } from "../operations/idempotency_key.ts";
 import type { AtomicWrites } from "../kv_connect/atomic_writes.ts";
 import type { DatabaseCall, DatabaseNode } from "../kv_connect/call.ts";
-import { recentDatabases } from "../kv_connect/database.ts";
+import type { Databases } from "../kv_connect/databases.ts";
 import { metadataOf } from "../kv_connect/metadata.ts";
 import { type LargeRead, snapshotRead, type WantedRange } from "../kv_connect/snapshot_read.ts";
 import { openWatch } from "../kv_connect/watches.ts";
@@ -33,16 +33,11 @@ import { acceptsType, replyBytes, replyFailure } from "./response.ts";
 import { bodyInPieces, replyWhole, throwAsOverloaded, wholeRequest } from "./large_response.ts";
 import { WINDOW_BYTES } from "../flow/mod.ts";
 
-/** The databases of Deno KV on one node. */
-export interface DenoKvOptions {
-  readonly node: DatabaseNode;
-  readonly writes: AtomicWrites;
-}
-
 /** Creates the sub-app of the databases. */
-export function denoKvRoutes({ node, writes }: DenoKvOptions): Hono<ApiEnv> {
+export function denoKvRoutes(databases: Databases): Hono<ApiEnv> {
+  const { node, writes } = databases;
   const app = new Hono<ApiEnv>();
-  const callOf = callReader(node);
+  const callOf = callReader(databases);
   const onError: ApiErrorHandler = (thrown, c) => replyError(c, thrown, node);
   const measure = (path: string, handler: ApiHandler) =>
     measured(node.service.monitor.route("POST", path), { handle: withBody(handler), onError });
@@ -82,8 +77,7 @@ export function denoKvRoutes({ node, writes }: DenoKvOptions): Hono<ApiEnv> {
 }
 
 /** Returns the function that reads database and time limit of a request. */
-function callReader(node: DatabaseNode): (c: ApiContext) => DatabaseCall {
-  const databaseOf = recentDatabases(node.service.clusterId);
+function callReader({ node, databaseOf }: Databases): (c: ApiContext) => DatabaseCall {
   return (c) => {
     const { path, query, caller } = c.get("raftkv");
     const database = databaseOf(path.split("/")[2] ?? "default");

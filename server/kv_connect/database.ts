@@ -72,17 +72,6 @@ export class Database {
   }
 }
 
-/** Returns a function that finds a database of a cluster by its name, and keeps the recent ones. */
-export function recentDatabases(clusterId: string): (name: string) => Database {
-  const databases = new Map<string, Database>();
-  return (name) => {
-    if (databases.size === DATABASES_MAX) databases.clear();
-    return databases.getOrInsertComputed(name, () => new Database(name, clusterId));
-  };
-}
-
-const DATABASES_MAX = 1_024;
-
 function tooLong(): ApiError {
   return new ApiError("invalid_key", "A key is larger than 2,048 bytes.");
 }

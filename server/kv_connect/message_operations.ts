@@ -1,6 +1,7 @@
 // Reads and writes of Deno KV as messages, for WebSockets and for the node's own program.
 // docs/websocket.md describes them.
 
+import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
 import { ATOMIC_WRITE_OUTPUT } from "@raftkv/core/kv-connect";
 import type * as z from "zod";
 import { refuse, text, timeout } from "../operations/fields.ts";
@@ -8,14 +9,10 @@ import { idempotencyKey, requestKeyOf } from "../operations/idempotency_key.ts";
 import { type MessageOperation, messageSchema } from "../operations/operation.ts";
 import type { ServiceResponse } from "../service/calls/service_call.ts";
 import { finishSteps, runSteps } from "../steps.ts";
-import type { AtomicWrites } from "./atomic_writes.ts";
-import { type DatabaseNode, LINEARIZABLE } from "./call.ts";
-import { recentDatabases } from "./database.ts";
+import { LINEARIZABLE } from "./call.ts";
+import type { Databases } from "./databases.ts";
 import { READ_MS, translateRead, translateWrite, WRITE_MS } from "./requests.ts";
 import { beginRead } from "./snapshot_read.ts";
-
-/** The node translates a read of this size in one step. */
-const MESSAGE_BYTES_MAX = 32_768;
 
 const message: z.ZodType<Uint8Array> = text.transform((given, context) => {
   let bytes: Uint8Array;
@@ -25,7 +22,8 @@ const message: z.ZodType<Uint8Array> = text.transform((given, context) => {
     return refuse(context, "is not base64");
   }
   if (bytes.length <= MESSAGE_BYTES_MAX) return bytes;
-  return refuse(context, "has more than 32 KiB: use HTTP", { code: "body_too_large" });
+  const problem = `has more than ${MESSAGE_BYTES_MAX / 1_024} KiB: use HTTP`;
+  return refuse(context, problem, { code: "body_too_large" });
 });
 
 const READ = messageSchema("snapshotRead", { database: text, message, timeout });
@@ -36,10 +34,8 @@ const LARGE: ServiceResponse = { json: '{"isLarge":true}' };
 
 /** Returns the two operations of a node. */
 export function denoKvOperations(
-  node: DatabaseNode,
-  writes: AtomicWrites,
+  { node, writes, databaseOf }: Databases,
 ): readonly MessageOperation[] {
-  const databaseOf = recentDatabases(node.service.clusterId);
   const parseRead: MessageOperation["parseCall"] = (fields) => {
     const { database: name, message, timeout: timeoutMs = READ_MS } = READ.parse(fields);
     const database = databaseOf(name);

@@ -9,7 +9,7 @@ import { Semaphore } from "../flow/mod.ts";
 import { createApp } from "../http/app.ts";
 import { callerOf } from "../http/middleware.ts";
 import { ExpiringTokens } from "../auth/expiring_tokens.ts";
-import { AtomicWrites } from "../kv_connect/atomic_writes.ts";
+import { createDatabases } from "../kv_connect/databases.ts";
 import { denoKvOperations } from "../kv_connect/message_operations.ts";
 import type { GrpcHandler } from "../listener/grpc.ts";
 import { MemoryObserver } from "../monitor/memory_level.ts";
@@ -96,7 +96,7 @@ function createInterfaces(services: Services<ReplicatedStore>, options: Replicat
     largeReads: new Semaphore(LARGE_READS_MAX),
     onInternalError,
   };
-  const atomicWrites = new AtomicWrites(node);
+  const denoKv = createDatabases(node);
   const etcd = new Dispatcher({
     service,
     methods: createEtcdService({ ...node, ...services }, config),
@@ -105,12 +105,11 @@ function createInterfaces(services: Services<ReplicatedStore>, options: Replicat
     onInternalError,
   });
   const operations = new Map<string, MessageOperation>(SOCKET_OPERATIONS);
-  for (const each of denoKvOperations(node, atomicWrites)) operations.set(each.name, each);
+  for (const each of denoKvOperations(denoKv)) operations.set(each.name, each);
   const sockets = new WebSocketConnections(services, { onInternalError, operations });
   const direct = new DirectCalls(services, { onInternalError, operations });
-  const denoKv = { node, writes: atomicWrites };
   const app = createApp(services, { onInternalError, origins, denoKv, etcd, sockets });
-  return { app, sockets, direct, atomicWrites, etcd };
+  return { app, sockets, direct, atomicWrites: denoKv.writes, etcd };
 }
 
 /** Returns a handler that loads the code of gRPC at its first call. */
