@@ -5,4 +5,5 @@
  * @module
  */
 
+export { activeTraceHeaders } from "./monitor/route_monitor.ts";
 export { startEmbeddedNode, type StoreNode } from "./node/start_node.ts";

@@ -3,7 +3,7 @@
 import type { Fetch } from "@raftkv/client";
 import { type DirectChannel, directChannel } from "@raftkv/client/direct/internal";
 import { type FailureBody, FAILURES } from "@raftkv/core/api";
-import type { StoreNode } from "@raftkv/server/embedded/internal";
+import { activeTraceHeaders, type StoreNode } from "@raftkv/server/embedded/internal";
 import type { Wording } from "./wording.ts";
 
 /** Returns the options with which a node's own client reaches it. What is not direct goes to its Hono app. */
@@ -34,7 +34,11 @@ function ownFetch(node: StoreNode, wording: Wording): Fetch {
   );
   return async (url, init) => {
     if (end !== null) return endedResponse(end);
-    const response = await node.fetch(new Request(url, init));
+    const request = new Request(url, init);
+    for (const [name, value] of Object.entries(activeTraceHeaders())) {
+      request.headers.set(name, value);
+    }
+    const response = await node.fetch(request);
     return hasAdvice(response.status) ? await reworded(response, wording) : response;
   };
 }

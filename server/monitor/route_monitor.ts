@@ -3,9 +3,11 @@
 // The duration of a stream ends when its response starts. A call of gRPC counts with the status that etcd's
 // JSON gateway would give; its streams, `Lock` and `Campaign` count as 200 when they begin. Requests that
 // reach no route, and watches over a WebSocket, are not counted. Only the node that receives a request
-// creates a span, and a request over a WebSocket begins its own trace.
+// creates a span. A request over a WebSocket begins its own trace, and only a call of the node's own
+// program joins the active one: a socket's callbacks run in the context of whoever opened the node.
 
 import {
+  context as contexts,
   propagation,
   ROOT_CONTEXT,
   type Span,
@@ -29,6 +31,13 @@ export interface Observation {
 export interface TracedRequest {
   readonly url: string;
   readonly headers: { get(name: string): string | null | undefined };
+}
+
+/** Returns the headers with which a request of the node's own program joins the active trace. */
+export function activeTraceHeaders(): Record<string, string> {
+  const headers = {};
+  propagation.inject(contexts.active(), headers);
+  return headers;
 }
 
 /** A request that has ended. */
@@ -69,21 +78,27 @@ export class RouteMonitor {
     this.#clock = clock;
   }
 
-  /** Notes that a request begins, perhaps as a part of its client's trace. */
-  begin(caller: Caller, request?: TracedRequest): Observation {
+  /**
+   * Notes that a request begins, perhaps as a part of its client's trace.
+   *
+   * @param request `in_process` for a call of the node's own program, which is part of the active trace.
+   */
+  begin(caller: Caller, request?: TracedRequest | "in_process"): Observation {
     return { caller, startMs: this.#clock.nowMs(), span: this.#startSpan(request) };
   }
 
-  #startSpan(request: TracedRequest | undefined): Span | undefined {
+  #startSpan(request: TracedRequest | "in_process" | undefined): Span | undefined {
     if (this.#tracer === null) return undefined;
-    const context = propagation.extract(ROOT_CONTEXT, {
-      traceparent: request?.headers.get("traceparent") ?? undefined,
-      tracestate: request?.headers.get("tracestate") ?? undefined,
-    });
+    const context = request === "in_process"
+      ? contexts.active()
+      : propagation.extract(ROOT_CONTEXT, {
+        traceparent: request?.headers.get("traceparent") ?? undefined,
+        tracestate: request?.headers.get("tracestate") ?? undefined,
+      });
     const { traceFlags = TraceFlags.SAMPLED, traceState } = trace.getSpanContext(context) ?? {};
     if ((traceFlags & TraceFlags.SAMPLED) === 0) return undefined;
     const attributes: Record<string, string> = {};
-    if (request !== undefined) attributes["url.scheme"] = request.url.split(":", 1)[0]!;
+    if (typeof request === "object") attributes["url.scheme"] = request.url.split(":", 1)[0]!;
     // Deno exports the span's own field for it empty.
     if (traceState !== undefined) attributes["w3c.tracestate"] = traceState.serialize();
     const name = `${this.labels.method} ${this.labels.route}`;

@@ -110,7 +110,7 @@ export class DirectCalls {
     const requestId = requestIdOf(fields.requestId ?? fields.idempotencyKey);
     const caller = { credential: guard.credentialOf(token), address: "", requestId };
     const route = monitor.route(specOf(op).method, specOf(op).path);
-    const observation = route.begin(caller);
+    const observation = route.begin(caller, "in_process");
     monitor.clients.onRequest(caller);
     try {
       const paced = call.kind === "read" ? withWholeText(call) : call;
