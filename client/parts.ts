@@ -3,7 +3,7 @@
 import { AccessToken, type TokenSource } from "./connection/access_token.ts";
 import type { SendRequest } from "./connection/attempt.ts";
 import { Connections, type ConnectionsContext } from "./connection/connections.ts";
-import type { DirectChannel } from "./connection/direct.ts";
+import type { DirectChannel, InOrder } from "./connection/direct.ts";
 import type { Fetch } from "./connection/http.ts";
 import { Discovery } from "./nodes/discovery.ts";
 import { EndpointPicker } from "./nodes/endpoint_picker.ts";
@@ -29,11 +29,14 @@ export interface ClientParts {
 /**
  * Creates the parts of a client. They connect at the first request.
  *
- * @param options `direct` is not published: only an embedded node gives it.
+ * @param options `direct` and `inOrder` are not published: only an embedded node gives them.
  * @throws {TypeError} if an endpoint, the token or a certificate cannot be used
  */
 export function createParts(
-  options: ConnectOptions<TokenSource> & { readonly direct?: DirectChannel },
+  options: ConnectOptions<TokenSource> & {
+    readonly direct?: DirectChannel;
+    readonly inOrder?: InOrder;
+  },
   { needsFetch, ...own }:
     & Pick<RequesterContext, "closed" | "attemptStepMs">
     & Pick<ConnectionsContext, "needsFetch">,
@@ -67,7 +70,8 @@ export function createParts(
     isLearning,
     mayReach: transport.mayReach,
   });
-  const context = { ...shared, ...reporter, random, discovery, timeoutMs, token };
+  const inOrder = typeof options.inOrder === "function" ? options.inOrder : undefined;
+  const context = { ...shared, ...reporter, random, discovery, timeoutMs, token, inOrder };
   return {
     context,
     connections,

@@ -10,7 +10,13 @@ import {
   type ReadOptions,
   type RemoveOptions,
 } from "../options.ts";
-import { SchemaError, schemaErrorOf, type StandardSchema, validated } from "./standard_schema.ts";
+import {
+  outputOf,
+  SchemaError,
+  schemaErrorOf,
+  type StandardSchema,
+  validated,
+} from "./standard_schema.ts";
 import type { Entry, StoredEntry } from "../txn/txn_operation.ts";
 import type { LifecycleContext } from "../watch/lifecycle.ts";
 import { Mirror, type MirrorOptions } from "../watch/mirror.ts";
@@ -111,7 +117,9 @@ export class Collection<Input, Output> {
    * ```
    */
   async put(name: string, value: Input, options: PutOptions = {}): Promise<PutAnswer> {
-    const output = await validated(this.#schema, { key: name, value });
+    const result = this.#schema["~standard"].validate(value);
+    // A needless `await` would let a later write of the same key start first.
+    const output = outputOf(name, "then" in result ? await result : result);
     return await this.#kv.put(this.#prefix.add(name), output as Json, options);
   }
 

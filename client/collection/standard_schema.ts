@@ -67,7 +67,15 @@ export async function validated<Output>(
   schema: StandardSchema<unknown, Output>,
   { key, value }: { readonly key: string; readonly value: unknown },
 ): Promise<Output> {
-  const result = await schema["~standard"].validate(value);
+  return outputOf(key, await schema["~standard"].validate(value));
+}
+
+/**
+ * Returns the value in the result of a validation.
+ *
+ * @throws {SchemaError} if the result has issues
+ */
+export function outputOf<Output>(key: string, result: StandardResult<Output>): Output {
   if (result.issues !== undefined) throw new SchemaError(key, result.issues);
   return result.value;
 }

@@ -6,8 +6,14 @@
 
 import { type FailureBody, type OperationName, specOf } from "@raftkv/core/api";
 import type { StoreIdentity } from "@raftkv/core/identity/internal";
+import type { RequestScope } from "../time/request_scope.ts";
 import type { Timers } from "../time/timers.ts";
-import { isMessage, locationsOf, messageFieldsOf } from "../wire/operation.ts";
+import {
+  isMessage,
+  locationsOf,
+  messageFieldsOf,
+  type OperationRequest,
+} from "../wire/operation.ts";
 import { messageText } from "../wire/raw_json.ts";
 import { parseJson } from "../wire/response_checks.ts";
 import type { ResponseSource } from "../wire/response_source.ts";
@@ -37,6 +43,16 @@ export type DirectChannel = (
   attempt: Attempt,
   client: { readonly token: AccessToken; readonly timers: Timers },
 ) => Promise<AttemptResult | null> | null;
+
+/**
+ * The option `inOrder` of a client. It gets each write when the write starts, and calls `send` once the
+ * write may go to the node or its time is over. `send` reports the idempotency key before it uses it.
+ */
+export type InOrder = <T>(
+  write: OperationRequest,
+  scope: RequestScope,
+  send: (onKey: (idempotencyKey: string) => void) => Promise<T>,
+) => Promise<T>;
 
 /** Returns the option `direct` of a client. */
 export function directChannel(send: SendDirect): DirectChannel {

@@ -3,6 +3,7 @@
 
 import { fromHex, toHex } from "@raftkv/core/bytes";
 import {
+  type AtomicWrite,
   type Check,
   type Mutation,
   MUTATION_TYPE,
@@ -101,31 +102,36 @@ export class AtomicBuilder implements AtomicOperation {
 
   commit(): Promise<KvCommitResult | KvCommitError> {
     return this.#database.use(async (connection) => {
-      const { queueWriter } = this.#database;
-      const nowMs = connection.dateMs();
-      const checks = limited(this.#checks, "checks").map(encodeCheck);
-      const changes = [...this.#changes];
-      const messages = [...this.#messages];
-      const mutations: Mutation[] = [];
-      for (const change of limited(changes, "mutations")) {
-        const value = change.value instanceof Promise ? await change.value : change.value;
-        mutations.push(encodeChange(change, { value, nowMs }));
-      }
-      for (const { message, options: { delay = 0, keysIfUndelivered = [] } } of messages) {
-        const value = message instanceof Promise ? await message : message;
-        limited(value.data, "messageBytes");
-        keysIfUndelivered.forEach(writtenKey);
-        mutations.push(queueWriter.waiting(value, delay));
-      }
-      if (messages.length > 0) mutations.push(SIGNAL);
-      const { status, versionstamp = "" } = await connection.write({
-        checks,
-        mutations: limited(mutations, "mutations"),
-      });
+      const { status, versionstamp = "" } = await connection.write(
+        this.#encode(connection.dateMs()),
+      );
       return status === STATUS.success
         ? { ok: true, versionstamp: toHex(versionstamp) }
         : { ok: false };
     });
+  }
+
+  /** Returns the write. It is a promise only if a `Blob` must be read. */
+  #encode(nowMs: number): AtomicWrite | Promise<AtomicWrite> {
+    const checks = limited(this.#checks, "checks").map(encodeCheck);
+    const changes = limited([...this.#changes], "mutations");
+    const messages = [...this.#messages];
+    const writeOf = (values: readonly (Awaited<Encoded> | undefined)[]): AtomicWrite => {
+      const mutations = changes.map((each, at) => encodeChange(each, { value: values[at], nowMs }));
+      for (const [at, { options: { delay = 0, keysIfUndelivered = [] } }] of messages.entries()) {
+        const value = values[changes.length + at]!;
+        limited(value.data, "messageBytes");
+        keysIfUndelivered.forEach(writtenKey);
+        mutations.push(this.#database.queueWriter.waiting(value, delay));
+      }
+      if (messages.length > 0) mutations.push(SIGNAL);
+      return { checks, mutations: limited(mutations, "mutations") };
+    };
+    const values = [
+      ...changes.map(({ value }) => value),
+      ...messages.map(({ message }) => message),
+    ];
+    return values.every(isRead) ? writeOf(values) : Promise.all(values).then(writeOf);
   }
 
   /** Fails an `await` of the operation itself, which would write nothing. */
@@ -162,6 +168,10 @@ export class AtomicBuilder implements AtomicOperation {
 }
 
 passFor("AtomicOperation", AtomicBuilder);
+
+function isRead(value: Encoded | undefined): value is Awaited<Encoded> | undefined {
+  return !(value instanceof Promise);
+}
 
 function shown(value: Encoded): unknown {
   return value instanceof Promise ? value : decodeValue(value.data, value.encoding);

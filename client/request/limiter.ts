@@ -38,6 +38,8 @@ interface Waiter {
 export class Limiter {
   readonly #options: LimiterOptions;
   #running = 0;
+  /** The calls that have a slot, and begin their work in a later microtask. */
+  #starting = 0;
   #successMs = -Infinity;
   #first: Waiter | undefined;
   #last: Waiter | undefined;
@@ -60,8 +62,12 @@ export class Limiter {
   async run<T>(wait: WaitOptions, work: (timeoutMs: number) => Promise<T>): Promise<T> {
     const { timers, slots, holdMsMax = Infinity } = this.#options;
     let { timeoutMs } = wait;
-    if (this.#running < slots) this.#running++;
-    else timeoutMs = await this.#waitForSlot(wait);
+    const isFree = this.#running < slots;
+    if (isFree) this.#running++;
+    if (!isFree || this.#starting > 0) {
+      timeoutMs = await (isFree ? this.#start(timeoutMs) : this.#waitForSlot(wait));
+      this.#starting--;
+    }
     let hasSlot = true;
     const leave = () => {
       if (hasSlot) this.#passOn();
@@ -76,6 +82,12 @@ export class Limiter {
       cancel();
       leave();
     }
+  }
+
+  /** Counts a call that begins soon. Until then, no later call may begin at once. */
+  #start(timeoutMs: number): number {
+    this.#starting++;
+    return timeoutMs;
   }
 
   #waitForSlot({ timeoutMs, signal }: WaitOptions): Promise<number> {
@@ -94,7 +106,7 @@ export class Limiter {
         if (leftMs() > 0) cancel = timers.after(leftMs(), check);
         else end(() => reject(stillWaiting(timeoutMs, this.#options.obstacle?.())));
       };
-      const admit = () => end(() => resolve(Math.ceil(leftMs())));
+      const admit = () => end(() => resolve(this.#start(Math.ceil(leftMs()))));
       const waiter: Waiter = { admit, previous: this.#last };
       const unlisten = signal && onAbort(signal, () => end(() => reject(signal.reason)));
       let cancel = timers.after(timeoutMs, check);

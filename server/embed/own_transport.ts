@@ -1,16 +1,22 @@
 // Carries the requests of a program to its own node, without a connection.
 
 import type { Fetch } from "@raftkv/client";
-import { type DirectChannel, directChannel } from "@raftkv/client/direct/internal";
+import { type DirectChannel, directChannel, type InOrder } from "@raftkv/client/direct/internal";
 import { type FailureBody, FAILURES } from "@raftkv/core/api";
 import { activeTraceHeaders, type StoreNode } from "@raftkv/server/embedded/internal";
 import type { Wording } from "./wording.ts";
+import { writeOrder } from "./write_order.ts";
 
-/** Returns the options with which a node's own client reaches it. What is not direct goes to its Hono app. */
-export function ownTransport(
-  node: StoreNode,
-  wording: Wording,
-): { readonly direct: DirectChannel; readonly fetch: Fetch; readonly fetchOnce: Fetch } {
+/** The options with which a node's own client reaches it. */
+export interface OwnTransport {
+  readonly direct: DirectChannel;
+  readonly inOrder: InOrder;
+  readonly fetch: Fetch;
+  readonly fetchOnce: Fetch;
+}
+
+/** Returns the options for one handle. A request that the node declines directly goes to its Hono app. */
+export function ownTransport(node: StoreNode, wording: Wording): OwnTransport {
   const fetch = ownFetch(node, wording);
   const direct = directChannel(async (request) => {
     const response = await node.api.sendDirect?.(request) ?? null;
@@ -19,7 +25,7 @@ export function ownTransport(
     if (!hasAdvice(FAILURES[content.code].status)) return response;
     return { content: { ...content, message: wording.ofText(content.message) }, from };
   });
-  return { direct, fetch, fetchOnce: fetch };
+  return { direct, inOrder: writeOrder(node.api.whenProposed!), fetch, fetchOnce: fetch };
 }
 
 /**

@@ -33,6 +33,8 @@ export interface NodeApi<Service> extends Services<Service> {
   readonly app: Hono;
   /** Serves a call of the node's own program, if the node has a store. */
   readonly sendDirect?: DirectCalls["send"];
+  /** Tells that program when the replica takes one of its writes, and returns a function that cancels this. */
+  readonly whenProposed?: (idempotencyKey: string, callback: () => void) => () => void;
   /** Serves a client's WebSocket. */
   readonly acceptClient: (socket: ClientSocket, request: HttpRequest) => void;
   readonly serveGrpc: GrpcHandler;

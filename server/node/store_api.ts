@@ -62,6 +62,7 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
     backups,
     app,
     sendDirect: (request) => direct.send(request),
+    whenProposed: (idempotencyKey, callback) => service.whenProposed(idempotencyKey, callback),
     acceptClient: (socket, request) => sockets.accept(socket, callerOf(service, request)),
     serveGrpc: lazyGrpcHandler(etcd),
     parts: [

@@ -115,6 +115,11 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
     this.#proposer.propose(command, options, callbacks);
   }
 
+  /** Works as {@linkcode Proposer.whenProposed}. */
+  whenProposed(idempotencyKey: string, callback: () => void): () => void {
+    return this.#proposer.whenProposed(idempotencyKey, callback);
+  }
+
   readThen(
     consistency: ReadConsistency,
     options: CallOptions,

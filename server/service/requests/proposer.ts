@@ -9,6 +9,7 @@ import {
   type Command,
   type CommandResult,
   type KvStateMachine,
+  requestKeyOf,
   requiredStateVersion,
 } from "@raftkv/core/kv";
 import type { Guard } from "../../auth/guard.ts";
@@ -45,15 +46,29 @@ interface Proposal {
 
 /** A proposal as the replica takes it. */
 interface EncodedProposal extends ReplicaRequest<CommandResult> {
+  readonly command: Command;
   readonly payload: Uint8Array;
 }
 
 /** Proposes the commands of one node's clients. */
 export class Proposer {
   readonly #options: ProposerOptions;
+  /** The callbacks of `whenProposed`, by idempotency key. */
+  readonly #listeners = new Map<string, () => void>();
 
   constructor(options: ProposerOptions) {
     this.#options = options;
+  }
+
+  /**
+   * Calls back when the replica takes the write with the key `SESSION/SEQUENCE`. A write that begins after
+   * that follows it in the log, unless the first is retried.
+   *
+   * @returns A function that removes the callback. The caller must call it in any case.
+   */
+  whenProposed(idempotencyKey: string, callback: () => void): () => void {
+    this.#listeners.set(idempotencyKey, callback);
+    return () => void this.#listeners.delete(idempotencyKey);
   }
 
   /** Proposes a command now or later, and calls back with its result. */
@@ -108,6 +123,13 @@ export class Proposer {
     if (onEnd === null) return queue.add(this.#queued(encoded, { options, cost }));
     const { resolve, reject } = followedBy(encoded, onEnd);
     requests.send(options, { inputOf: encoded.inputOf, resolve, reject });
+    this.#onProposed(command);
+  }
+
+  #onProposed(command: Command): void {
+    const key = this.#listeners.size === 0 ? undefined : requestKeyOf(command);
+    if (key === undefined || !("session" in key)) return;
+    this.#listeners.get(`${key.session}/${key.sequence}`)?.();
   }
 
   #encode(proposal: Proposal): EncodedProposal {
@@ -118,6 +140,7 @@ export class Proposer {
     const explains = options.explain === true;
     const startMs = explains ? clock.nowMs() : 0;
     return {
+      command,
       payload,
       inputOf: (requestId, deadlineMs) => ({
         kind: "propose",
@@ -145,7 +168,7 @@ export class Proposer {
 
   /** Returns a proposal as the queue takes it. */
   #queued(
-    { payload, inputOf, resolve, reject }: EncodedProposal,
+    { command, payload, inputOf, resolve, reject }: EncodedProposal,
     { options, cost }: { readonly options: CallOptions; readonly cost: number },
   ): QueuedWrite {
     const { host: { clock, scheduler }, requests } = this.#options;
@@ -170,6 +193,7 @@ export class Proposer {
           onEnd();
         },
       });
+      this.#onProposed(command);
     };
     const connection = options.client ?? options.connection;
     const owner = ownerOf(options.caller ?? ANONYMOUS);
