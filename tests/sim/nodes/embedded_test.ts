@@ -1,14 +1,16 @@
 // Programs in the processes of their nodes, whose calls take no connection.
 
-import { assertEquals, assertGreaterOrEqual } from "@std/assert";
+import { assertEquals, assertGreaterOrEqual, assertLess } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { directChannel } from "@raftkv/client/direct/internal";
 import { type KvU64, openKv } from "@raftkv/denokv";
+import { writeOrder } from "../../../server/embed/write_order.ts";
 import { connectOptionsOf } from "../../../sim/nodes/clients/native_client.ts";
 import { heavy } from "../../support/heavy.ts";
 import { withThreeNodes } from "./three_nodes.ts";
 
 const ROUNDS = 20;
+const ROUND_TRIP_MS = 20;
 
 heavy.test("direct writes count once and direct reads see them, while the leader dies", () =>
   withThreeNodes(async (site, { operator }) => {
@@ -40,3 +42,39 @@ heavy.test("direct writes count once and direct reads see them, while the leader
     for (const counts of programs) assertEquals(await counts(), [2 * ROUNDS, 2 * ROUNDS]);
     assertGreaterOrEqual(served, 8 * ROUNDS);
   }));
+
+for (const role of ["leader", "follower"]) {
+  heavy.test(`a slow ${role}'s own writes of one key keep their order, and share commits`, () =>
+    withThreeNodes(async (site, { operator }) => {
+      const member = [...site.members].find((each) =>
+        (each === site.leader) === (role === "leader")
+      )!;
+      const { node, process } = member.run!;
+      const program = { ...operator.programFor([member.url]), process, timeoutMs: 20_000 };
+      const options = {
+        ...connectOptionsOf(program),
+        discover: false,
+        webSocket: false as const,
+        direct: directChannel(node!.api.sendDirect!),
+        inOrder: writeOrder(node!.api.whenProposed!),
+      };
+      const [kv, database] = [connect(options), await openKv(options)];
+      const writers = [
+        async (value: string) => (await kv.put("key", value)).revision,
+        async (value: string) =>
+          parseInt((await database.set(["key"], value)).versionstamp.slice(0, 16), 16),
+      ];
+      for (const write of writers) {
+        const writeAll = (sizes: readonly number[]) =>
+          Promise.all(sizes.map((size) => write("x".repeat(size))));
+        await write("");
+        const startMs = options.timers!.nowMs();
+        await writeAll(Array(50).fill(10));
+        assertLess(options.timers!.nowMs() - startMs, 10 * ROUND_TRIP_MS);
+        member.slowDown(20);
+        const revisions = await writeAll([200_000, 10, 40_000, 10, 20_000, 10, 6_000, 10]);
+        assertEquals(revisions, revisions.toSorted((a, b) => a - b));
+        member.slowDown(1);
+      }
+    }, { latencyMs: ROUND_TRIP_MS / 2 }));
+}
