@@ -25,7 +25,7 @@ export function ownTransport(node: StoreNode, wording: Wording): OwnTransport {
     if (!hasAdvice(FAILURES[content.code].status)) return response;
     return { content: { ...content, message: wording.ofText(content.message) }, from };
   });
-  return { direct, inOrder: writeOrder(node.api.whenProposed!), fetch, fetchOnce: fetch };
+  return { direct, inOrder: writeOrder(node.api.ownWrites!), fetch, fetchOnce: fetch };
 }
 
 /**

@@ -7,10 +7,8 @@
 // one key still share a batch.
 
 import type { InOrder } from "@raftkv/client/direct/internal";
+import type { OwnWrites } from "@raftkv/server/embedded/internal";
 import { ALL_KEYS, type Footprint, footprintOf, type KeyRange } from "./write_footprint.ts";
-
-/** Calls back when the replica takes a write, and returns a function that cancels this. */
-export type WhenProposed = (idempotencyKey: string, callback: () => void) => () => void;
 
 /**
  * The number of pending ranges above which a write with ranges counts as overlapping all others. Each
@@ -19,18 +17,29 @@ export type WhenProposed = (idempotencyKey: string, callback: () => void) => () 
 export const RANGES_MAX = 256;
 
 /** Returns the option `inOrder` for one client. */
-export function writeOrder(whenProposed: WhenProposed): InOrder {
+export function writeOrder({ whenProposed, afterMicrotasks }: OwnWrites): InOrder {
   const pending = new PendingFootprints();
+  let drained: Promise<void> | null = null;
+  const untilDrained = () =>
+    drained ??= new Promise((resolve) =>
+      afterMicrotasks(() => {
+        drained = null;
+        resolve();
+      })
+    );
   return async (write, scope, send) => {
     const { promise: taken, resolve: onTaken } = Promise.withResolvers<void>();
     const earlier = pending.add(footprintOf(write), taken);
     let cancel = () => {};
     try {
-      let isWaiting = earlier.length > 0;
-      const ready = isWaiting && Promise.all(earlier).then(() => isWaiting = false);
-      // Without time left, `send` rejects before it has sent anything.
-      while (ready && isWaiting && scope.remainingMs > 0) {
-        await scope.waitFor(ready, scope.remainingMs);
+      if (earlier.length > 0) {
+        let isWaiting = true;
+        const ready = (earlier.length === 1 ? earlier[0]! : Promise.all(earlier))
+          .then(() => isWaiting = false);
+        // Most waits end within microtasks. A timer and a listener for each would slow sums by a third.
+        await Promise.race([ready, untilDrained()]);
+        // Without time left, `send` rejects before it has sent anything.
+        while (isWaiting && scope.remainingMs > 0) await scope.waitFor(ready, scope.remainingMs);
       }
       return await send((idempotencyKey) => cancel = whenProposed(idempotencyKey, onTaken));
     } finally {

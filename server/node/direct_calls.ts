@@ -41,6 +41,14 @@ export interface DirectResponse {
   };
 }
 
+/** The parts of a node with which its program keeps the order of its writes. */
+export interface OwnWrites {
+  /** Calls back when the replica takes a write of a session. Returns a function that removes the callback. */
+  readonly whenProposed: (idempotencyKey: string, callback: () => void) => () => void;
+  /** Calls back once all microtasks have run. */
+  readonly afterMicrotasks: (callback: () => void) => void;
+}
+
 /** Dependencies of the calls. */
 export interface DirectCallsOptions {
   readonly operations: ReadonlyMap<string, MessageOperation>;

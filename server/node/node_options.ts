@@ -12,7 +12,7 @@ import type { HttpRequest } from "../listener/message.ts";
 import type { NodeListener } from "../listener/options.ts";
 import type { NodeReports } from "../service/reports/node_reports.ts";
 import type { Services } from "../service/services.ts";
-import type { DirectCalls } from "./direct_calls.ts";
+import type { DirectCalls, OwnWrites } from "./direct_calls.ts";
 import type { NodePart } from "./node_parts.ts";
 import type { NodeResources, NodeService, NodeServiceOptions } from "./node_service.ts";
 
@@ -33,8 +33,8 @@ export interface NodeApi<Service> extends Services<Service> {
   readonly app: Hono;
   /** Serves a call of the node's own program, if the node has a store. */
   readonly sendDirect?: DirectCalls["send"];
-  /** Tells that program when the replica takes one of its writes, and returns a function that cancels this. */
-  readonly whenProposed?: (idempotencyKey: string, callback: () => void) => () => void;
+  /** Lets that program keep the order of its writes. */
+  readonly ownWrites?: OwnWrites;
   /** Serves a client's WebSocket. */
   readonly acceptClient: (socket: ClientSocket, request: HttpRequest) => void;
   readonly serveGrpc: GrpcHandler;

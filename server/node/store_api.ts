@@ -62,7 +62,10 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
     backups,
     app,
     sendDirect: (request) => direct.send(request),
-    whenProposed: (idempotencyKey, callback) => service.whenProposed(idempotencyKey, callback),
+    ownWrites: {
+      whenProposed: (idempotencyKey, callback) => service.whenProposed(idempotencyKey, callback),
+      afterMicrotasks: (callback) => service.host.scheduler.loop.afterMicrotasks(callback),
+    },
     acceptClient: (socket, request) => sockets.accept(socket, callerOf(service, request)),
     serveGrpc: lazyGrpcHandler(etcd),
     parts: [

@@ -142,7 +142,8 @@ Deno.test("a delete does not overtake a set that reads a Blob", async () => {
 Deno.test("deletePrefix does not overtake a large set of a versionstamped key", async () => {
   await using kv = await RaftKV.openKv(PATIENT);
   const key = ["log", kv.commitVersionstamp()];
-  await Promise.all([kv.set(key, "x".repeat(40_000)), kv.deletePrefix(["log"])]);
+  await kv.set(key, "first");
+  await Promise.all([kv.set(key, "x".repeat(500_000)), kv.deletePrefix(["log"])]);
   assertEquals(await kv.count({ prefix: ["log"] }), 0);
 });
 

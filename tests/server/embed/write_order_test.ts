@@ -1,5 +1,6 @@
 // Which writes of an embedded store wait for which. The node is a fake, and all times are virtual.
 
+import { setImmediate } from "node:timers";
 import { assertEquals, assertRejects } from "@std/assert";
 import { put, remove, removeAll, when, whenCount } from "@raftkv/client";
 import { RequestScope } from "../../../client/time/request_scope.ts";
@@ -12,9 +13,12 @@ class FakeHandle {
   readonly time = new VirtualTime();
   readonly listeners = new Map<string, () => void>();
   readonly #sent = new Map<string, PromiseWithResolvers<void>>();
-  readonly #inOrder = writeOrder((name, callback) => {
-    this.listeners.set(name, callback);
-    return () => void this.listeners.delete(name);
+  readonly #inOrder = writeOrder({
+    whenProposed: (name, callback) => {
+      this.listeners.set(name, callback);
+      return () => void this.listeners.delete(name);
+    },
+    afterMicrotasks: (callback) => void setImmediate(callback),
   });
 
   /** Starts a write. Its name serves as its idempotency key. */

@@ -56,7 +56,7 @@ for (const role of ["leader", "follower"]) {
         discover: false,
         webSocket: false as const,
         direct: directChannel(node!.api.sendDirect!),
-        inOrder: writeOrder(node!.api.whenProposed!),
+        inOrder: writeOrder(node!.api.ownWrites!),
       };
       const [kv, database] = [connect(options), await openKv(options)];
       const writers = [
