@@ -39,7 +39,9 @@ export function writeOrder({ whenProposed, afterMicrotasks }: OwnWrites): InOrde
         // Most waits end within microtasks. A timer and a listener for each would slow sums by a third.
         await Promise.race([ready, untilDrained()]);
         // Without time left, `send` rejects before it has sent anything.
-        while (isWaiting && scope.remainingMs > 0) await scope.waitFor(ready, scope.remainingMs);
+        while (isWaiting && scope.remainingMs > 0) {
+          await scope.limit(scope.remainingMs, (signal) => untilEither(ready, signal));
+        }
       }
       return await send((idempotencyKey) => cancel = whenProposed(idempotencyKey, onTaken));
     } finally {
@@ -47,6 +49,14 @@ export function writeOrder({ whenProposed, afterMicrotasks }: OwnWrites): InOrde
       onTaken();
     }
   };
+}
+
+/** Costs a fraction of `RequestScope.waitFor`, which is made for promises that many requests share. */
+function untilEither(ready: Promise<unknown>, signal: AbortSignal): Promise<unknown> {
+  return new Promise((resolve) => {
+    void ready.then(resolve);
+    signal.addEventListener("abort", resolve);
+  });
 }
 
 /**
