@@ -138,6 +138,7 @@ export const MARKS = [
   "a message uses up its attempts",
   "a program with one kind of call outlives its node",
   "a direct call succeeds",
+  "a follower serves a read of the latest write",
   "a fleet is listed and current",
   "a registration undoes an edit",
   "a mirror and a registration outlive their store",

@@ -17,6 +17,7 @@ import { FAILOVERS, startSpecialists } from "./clients/failover.ts";
 import { FLEET, Fleet } from "./clients/fleet.ts";
 import { OPTIONAL_WORKLOADS, VirtualLoad } from "./clients/load.ts";
 import { LongLivedClients } from "./clients/long_lived.ts";
+import { NODE_READS } from "./clients/node_reads.ts";
 import type { Entry } from "./clients/store_client.ts";
 import { FAULTS } from "./faults.ts";
 import { DAMAGED_DISK, ROTTEN_SNAPSHOT } from "./operator/damage.ts";
@@ -66,6 +67,7 @@ export const FEATURES: readonly Feature[] = [
   ...FAILOVERS,
   FLEET,
   EMBEDDED,
+  NODE_READS,
   SLOW_CATCH_UP,
 ];
 

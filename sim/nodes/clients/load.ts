@@ -35,6 +35,7 @@ import { WORKLOADS } from "../workloads/workloads.ts";
 import { DRIFT_MAX } from "../world/hardware_clock.ts";
 import type { Prng } from "../world/prng.ts";
 import { destinationOf, hasStayedUp } from "./node_checks.ts";
+import { NODE_READS, NodeReads } from "./node_reads.ts";
 import { QuietWatch } from "./quiet_watch.ts";
 import { judgeError, VirtualUser, type VirtualUserOptions } from "./virtual_user.ts";
 
@@ -72,9 +73,12 @@ interface Running extends Workload {
   readonly scenario: Scenario;
 }
 
+/** The name under which a step is traced, and the rule that a failed assertion breaks. */
+type StepKind = Pick<Running, "name" | "rule">;
+
 interface Step {
   readonly what: string;
-  readonly workload: Running;
+  readonly workload: StepKind;
   /** Whether the step still has to end. */
   readonly isOwed: () => boolean;
 }
@@ -91,6 +95,7 @@ export class VirtualLoad implements Load {
   readonly #users: VirtualUser[] = [];
   readonly #rows: (VirtualUser | undefined)[] = [];
   readonly #steps = new Set<Step>();
+  readonly #nodeReads: NodeReads | null;
   #quietWatch: QuietWatch | null = null;
   #token: string | undefined;
   #userCount = 0;
@@ -115,6 +120,13 @@ export class VirtualLoad implements Load {
     this.#workloads = Object.entries(WORKLOADS)
       .filter(([name]) => ALWAYS.includes(name) || faults.includes(name))
       .map(([name, workload]) => ({ ...workload, name, scenario: workload.create(context) }));
+    this.#nodeReads = !faults.includes(NODE_READS.name) ? null : new NodeReads(site, {
+      ledger: this.ledger,
+      prng: world.prngFor(`node reads ${name}`),
+      addUser: (options) => this.#addUser(options),
+      runStep: (user, requests) =>
+        this.#runStep(user, { workload: { name: NODE_READS.name, rule: "fresh" }, requests }),
+    });
   }
 
   get open(): ReadonlySet<Step> {
@@ -140,20 +152,18 @@ export class VirtualLoad implements Load {
     world.spawn(() => watch.run());
   }
 
-  /** Lets a random program take a step of a random workload. */
+  /** Lets a random program take a step of a random workload, and may start reads at all nodes. */
   async act(): Promise<void> {
     const site = this.#site;
     const workload = this.#drawWorkload();
     const user = workload.isRoot
       ? this.#addUser({ token: site.application.token })
       : this.#drawUser();
-    const who = `${user.name} ${workload.name}`;
-    const what = `${who}, begun at ${site.world.nowMs} ms`;
-    const step = { what, workload, isOwed: this.#debtOf(user) };
-    this.#steps.add(step);
-    await workload.scenario.step(user)
-      .then(() => this.answered++, (error) => judgeError(site, error, { ...workload, who }));
-    this.#steps.delete(step);
+    const step = this.#runStep(user, { workload, requests: () => workload.scenario.step(user) });
+    await Promise.all([
+      step.then((isAnswered) => isAnswered && this.answered++),
+      this.#nodeReads?.act(),
+    ]);
   }
 
   endWatches(): void {
@@ -210,6 +220,26 @@ export class VirtualLoad implements Load {
       timeoutMs: Math.round(prng.logUniform(800, 5_000)),
       ...options,
     });
+  }
+
+  /** Runs the requests of one step, and judges their failure. Resolves to whether they succeeded. */
+  async #runStep(
+    user: VirtualUser,
+    { workload, requests }: { workload: StepKind; requests: () => Promise<unknown> },
+  ): Promise<boolean> {
+    const who = `${user.name} ${workload.name}`;
+    const what = `${who}, begun at ${this.#site.world.nowMs} ms`;
+    const step = { what, workload, isOwed: this.#debtOf(user) };
+    this.#steps.add(step);
+    try {
+      await requests();
+      return true;
+    } catch (error) {
+      judgeError(this.#site, error, { rule: workload.rule, who });
+      return false;
+    } finally {
+      this.#steps.delete(step);
+    }
   }
 
   #addUser(options: Partial<VirtualUserOptions>): VirtualUser {

@@ -35,6 +35,8 @@ export interface VirtualUserOptions extends Pick<Program, "endpoints" | "token" 
   readonly name: string;
   readonly protocol: keyof typeof PROTOCOLS | "etcd";
   readonly discover: boolean;
+  /** The transport of its client libraries; random if not given. `direct` needs one endpoint. */
+  readonly transport?: "HTTP" | "WebSocket" | "direct";
 }
 
 /** The addresses of the machines on which users run. */
@@ -70,11 +72,12 @@ export class VirtualUser extends User {
     const { protocol, discover, endpoints } = options;
     const prng = world.prngFor(options.name);
     const hosts = endpoints.map((url) => new URL(url).hostname);
-    const transport = prng.pick(["HTTP", "WebSocket"] as const)!;
+    const drawn = prng.pick(["HTTP", "WebSocket"] as const)!;
     const isEmbedded = site.plan.faults.includes(EMBEDDED.name) && endpoints.length === 1 &&
       !discover;
-    const way = isEmbedded ? "direct" : transport;
-    const name = `${options.name} (${protocol === "native" ? way : protocol} at ${hosts})`;
+    const { transport = isEmbedded ? "direct" : drawn } = options;
+    const hasLibrary = protocol === "native" || protocol === "denoKv";
+    const name = `${options.name} (${protocol}${hasLibrary ? `, ${transport}` : ""} at ${hosts})`;
     const process = new LoyalProcess(site, prng.pick(USER_ADDRESSES)!);
     process.mayDial = (to) => {
       if (!discover && !hosts.includes(to)) world.fail("failover", `${name} discovers ${to}`);
@@ -83,8 +86,8 @@ export class VirtualUser extends User {
     const program = { ...options, network, process, prng };
     super({
       connect: {
-        ...connectOptionsOf(program, transport),
-        ...isEmbedded ? { direct: directWayOf(site, program) } : {},
+        ...connectOptionsOf(program, transport === "direct" ? drawn : transport),
+        ...transport === "direct" ? { direct: directWayOf(site, program) } : {},
         discover,
       },
       fetch: new HttpClient(network, process, "pooled").fetch,
