@@ -13,17 +13,27 @@ import { compareDatabases, KEY_PART } from "../../server/kv_connect/differential
 import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { contentOf, fillWithSamples } from "./samples.ts";
 import { heavy } from "../../support/heavy.ts";
+import { type TransportTest, variantsOf } from "./transports.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 
-heavy.test("random operations get the answers and cursors of the local database", async () => {
-  for (const seed of [1, 2]) {
-    using reference = await Deno.openKv(":memory:");
-    await using subject = await RaftKV.openKv(PATIENT);
-    const seen = await compareDatabases({ reference, subject }, { seed, steps: 200 });
-    assert(Object.values(seen).every((count) => count > 0));
-  }
-});
+/** Registers a test without and with the WebSocket. */
+function onBothTransports(name: string, body: TransportTest, { test }: typeof heavy = Deno): void {
+  for (const variant of variantsOf(name, body)) test(...variant);
+}
+
+onBothTransports(
+  "random operations get the answers and cursors of the local database",
+  async (transport) => {
+    for (const seed of [1, 2]) {
+      using reference = await Deno.openKv(":memory:");
+      await using subject = await transport.openStore(PATIENT);
+      const seen = await compareDatabases({ reference, subject }, { seed, steps: 200 });
+      assert(Object.values(seen).every((count) => count > 0));
+    }
+  },
+  heavy,
+);
 
 Deno.test("a key is decoded as it was encoded, and a damaged one is refused", () => {
   fc.assert(fc.property(fc.array(KEY_PART), (key) => assertEquals(decodeKey(encodeKey(key)), key)));
@@ -66,67 +76,81 @@ const MISTAKES: readonly ((kv: Deno.Kv) => unknown)[] = [
   (kv) => kv.watch(Array(11).fill([1])),
 ];
 
-Deno.test("a mistake throws or rejects as in the local database, with its class and text", async () => {
-  using reference = await Deno.openKv(":memory:");
-  await using subject = await RaftKV.openKv(PATIENT);
-  for (const mistake of MISTAKES) {
-    const resultOn = (kv: Deno.Kv) => {
-      try {
-        return Promise.resolve(mistake(kv)).catch((error) => `rejects ${error}`);
-      } catch (error) {
-        return `throws ${error}`;
-      }
-    };
-    assertEquals(await resultOn(subject), await resultOn(reference), `${mistake}`);
-  }
-  assertEquals(await subject.count({ prefix: [] }), 0);
-});
+onBothTransports(
+  "a mistake throws or rejects as in the local database, with its class and text",
+  async (transport) => {
+    using reference = await Deno.openKv(":memory:");
+    await using subject = await transport.openStore(PATIENT);
+    for (const mistake of MISTAKES) {
+      const resultOn = (kv: Deno.Kv) => {
+        try {
+          return Promise.resolve(mistake(kv)).catch((error) => `rejects ${error}`);
+        } catch (error) {
+          return `throws ${error}`;
+        }
+      };
+      assertEquals(await resultOn(subject), await resultOn(reference), `${mistake}`);
+    }
+    assertEquals(await subject.count({ prefix: [] }), 0);
+  },
+);
 
-Deno.test("each client reads the keys and values that the other has written", async () => {
-  using local = await Deno.openKv(":memory:");
-  await fillWithSamples(local);
-  await using denokv = await RaftKV.openKv({ ...PATIENT, listen: "127.0.0.1:0", database: "app" });
-  using builtIn = await openRemote(`${denokv.node.url}/deno/app`);
-  for (const [writer, reader] of [[denokv, builtIn], [builtIn, denokv]] as const) {
-    await denokv.deletePrefix([]);
-    await fillWithSamples(writer);
-    assertEquals(await contentOf(reader), await contentOf(local));
-  }
-});
+onBothTransports(
+  "each client reads the keys and values that the other has written",
+  async (transport) => {
+    using local = await Deno.openKv(":memory:");
+    await fillWithSamples(local);
+    await using denokv = await transport.openStore({
+      ...PATIENT,
+      listen: "127.0.0.1:0",
+      database: "app",
+    });
+    using builtIn = await openRemote(`${denokv.node.url}/deno/app`);
+    for (const [writer, reader] of [[denokv, builtIn], [builtIn, denokv]] as const) {
+      await denokv.deletePrefix([]);
+      await fillWithSamples(writer);
+      assertEquals(await contentOf(reader), await contentOf(local));
+    }
+  },
+);
 
-Deno.test("a key ends with the versionstamp of its write", async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
+onBothTransports("a key ends with the versionstamp of its write", async (transport) => {
+  await using kv = await transport.openStore(PATIENT);
   const { versionstamp } = await kv.set(["log", kv.commitVersionstamp()], 1);
   const keys = await Array.fromAsync(kv.keys({ prefix: [] }));
   assertEquals(keys, [{ key: ["log", versionstamp], versionstamp }]);
 });
 
-Deno.test("values have up to 1 MiB", async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
+onBothTransports("values have up to 1 MiB", async (transport) => {
+  await using kv = await transport.openStore(PATIENT);
   await kv.set(["large"], new Uint8Array(2 ** 20));
   await assertRejects(() => kv.set(["large"], new Uint8Array(2 ** 20 + 1)), TypeError, "too large");
   assertEquals((await kv.get<Uint8Array>(["large"])).value?.length, 2 ** 20);
 });
 
-heavy.test("deletePrefix deletes any number of keys, but one write at most 4,096", async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
-  for (let batch = 0; batch < 5; batch++) {
-    const write = kv.atomic().set(["a"], 0).set(["ab", 1], 0);
-    for (let index = 0; index < 820; index++) write.set(["a", batch, index], 0);
-    await write.commit();
-  }
-  await assertRejects(() => kv.atomic().deletePrefix(["a"]).commit(), TypeError, "4,096");
-  assertEquals(await kv.count({ prefix: ["a"] }), 4_100);
-  assertEquals(await kv.count({ start: ["a", 1], end: ["a", 2, 5] }), 825);
-  await kv.deletePrefix(["a"]);
-  assertEquals(await Array.fromAsync(kv.keys({ prefix: [] }), ({ key }) => key), [["a"], [
-    "ab",
-    1,
-  ]]);
-});
+onBothTransports(
+  "deletePrefix deletes any number of keys, but one write at most 4,096",
+  async (transport) => {
+    await using kv = await transport.openStore(PATIENT);
+    for (let batch = 0; batch < 5; batch++) {
+      const write = kv.atomic().set(["a"], 0).set(["ab", 1], 0);
+      for (let index = 0; index < 820; index++) write.set(["a", batch, index], 0);
+      await write.commit();
+    }
+    await assertRejects(() => kv.atomic().deletePrefix(["a"]).commit(), TypeError, "4,096");
+    assertEquals(await kv.count({ prefix: ["a"] }), 4_100);
+    assertEquals(await kv.count({ start: ["a", 1], end: ["a", 2, 5] }), 825);
+    await kv.deletePrefix(["a"]);
+    assertEquals(await Array.fromAsync(kv.keys({ prefix: [] }), ({ key }) => key), [["a"], [
+      "ab",
+      1,
+    ]]);
+  },
+  heavy,
+);
 
-Deno.test("a check compares versionstamps by its relation", async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
+onBothTransports("a check compares versionstamps by its relation", async (transport) => {
+  await using kv = await transport.openStore(PATIENT);
   const [same, later] = [await kv.set(["a"], 1), await kv.set(["b"], 1)];
   const holding = async (versionstamp: string | null) => {
     const relations = [];
@@ -141,8 +165,8 @@ Deno.test("a check compares versionstamps by its relation", async () => {
   assertEquals(await holding(later.versionstamp), ["!=", "<"]);
 });
 
-Deno.test("a key tells when it expires, and then does", async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
+onBothTransports("a key tells when it expires, and then does", async (transport) => {
+  await using kv = await transport.openStore(PATIENT);
   const startMs = Date.now();
   await kv.atomic().set([1], 0, { expireIn: 3.6e6 }).set([2], 0).set([3], 0, { expireIn: 0 })
     .commit();
@@ -152,41 +176,46 @@ Deno.test("a key tells when it expires, and then does", async () => {
   await until("the key to expire", async () => await kv.count({ prefix: [] }) === 2);
 });
 
-Deno.test("a watch yields the state and its changes, and ends with a cancel or the database", async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
-  const [reader, other] = [kv.watch([["a"], ["b"]]).getReader(), kv.watch([["c"]]).getReader()];
-  const missing = (name: string) => ({ key: [name], value: null, versionstamp: null });
-  assertEquals((await reader.read()).value, [missing("a"), missing("b")]);
-  const { versionstamp } = await kv.set(["b"], 1n);
-  assertEquals((await reader.read()).value, [missing("a"), {
-    key: ["b"],
-    value: 1n,
-    versionstamp,
-  }]);
-  await other.read();
-  await other.cancel();
-  await kv.close();
-  assert((await reader.read()).done);
-});
+onBothTransports(
+  "a watch yields the state and its changes, and ends with a cancel or the database",
+  async (transport) => {
+    await using kv = await transport.openStore(PATIENT);
+    const [reader, other] = [kv.watch([["a"], ["b"]]).getReader(), kv.watch([["c"]]).getReader()];
+    const missing = (name: string) => ({ key: [name], value: null, versionstamp: null });
+    assertEquals((await reader.read()).value, [missing("a"), missing("b")]);
+    const { versionstamp } = await kv.set(["b"], 1n);
+    assertEquals((await reader.read()).value, [missing("a"), {
+      key: ["b"],
+      value: 1n,
+      versionstamp,
+    }]);
+    await other.read();
+    await other.cancel();
+    await kv.close();
+    assert((await reader.read()).done);
+  },
+);
 
-Deno.test("close finishes the current write, refuses the next, and frees the directory", async () => {
-  using directory = new TemporaryDirectory();
-  const options = { ...PATIENT, directory: directory.path };
-  const kv = await RaftKV.openKv(options);
-  await Promise.all([kv.set(["a"], 1), kv.close()]);
-  assertEquals((await assertRejects(() => kv.set(["a"], 2), Error)).name, "BadResource");
-  await using again = await RaftKV.openKv(options);
-  assertEquals((await again.get(["a"])).value, 1);
-});
+onBothTransports(
+  "close finishes the current write, refuses the next, and frees the directory",
+  async (transport) => {
+    using directory = new TemporaryDirectory();
+    const options = { ...PATIENT, directory: directory.path };
+    const kv = await transport.openStore(options);
+    await Promise.all([kv.set(["a"], 1), kv.close()]);
+    assertEquals((await assertRejects(() => kv.set(["a"], 2), Error)).name, "BadResource");
+    await using again = await transport.openStore(options);
+    assertEquals((await again.get(["a"])).value, 1);
+  },
+);
 
-Deno.test("a write whose response is lost counts once", async () => {
-  await using store = await RaftKV.open();
+onBothTransports("a write whose response is lost counts once", async (transport) => {
+  await using store = await RaftKV.open({ listen: "127.0.0.1:0" });
   let writes = 0;
-  await using kv = await openKv({
-    ...PATIENT,
-    endpoints: [store.node.url],
-    fetch: async (url, init) => {
-      const response = await store.node.fetch(new Request(url, init));
+  await using kv = await transport.openClient(store, {
+    discover: true,
+    intercept: async (url, send) => {
+      const response = await send();
       if (url.includes("atomic_write") && ++writes < 3) throw new TypeError("Connection reset");
       return response;
     },
@@ -196,18 +225,21 @@ Deno.test("a write whose response is lost counts once", async () => {
   assertEquals((await kv.get([1])).value, new KvU64(1n));
 });
 
-Deno.test("token and certificates work, and wrong options are refused", async () => {
-  await using site = new InProcessCluster();
-  const { url } = await site.start({ ...site.closed, ...site.tls });
-  const options = { ...PATIENT, endpoints: [url], tls: site.certificates("client") };
-  await using kv = await openKv({ ...options, token: site.root });
-  assert((await kv.set(["a"], 1)).ok);
-  await using stranger = await openKv(options);
-  for (
-    const request of [() => stranger.get(["a"]), () => stranger.watch([["a"]]).getReader().read()]
-  ) {
-    assertEquals((await assertRejects(request, KvError)).code, "unauthenticated");
-  }
-  await assertRejects(() => openKv({ ...options, database: ".." }), TypeError, 'database ".."');
-  await assertRejects(() => openKv(url as never), TypeError, "Expected { endpoints");
-});
+onBothTransports(
+  "token and certificates work, and wrong options are refused",
+  async (transport) => {
+    await using site = new InProcessCluster();
+    const { url } = await site.start({ ...site.closed, ...site.tls });
+    const options = { ...PATIENT, endpoints: [url], tls: site.certificates("client") };
+    await using kv = await transport.openKv({ ...options, token: site.root });
+    assert((await kv.set(["a"], 1)).ok);
+    await using stranger = await transport.openKv(options);
+    for (
+      const request of [() => stranger.get(["a"]), () => stranger.watch([["a"]]).getReader().read()]
+    ) {
+      assertEquals((await assertRejects(request, KvError)).code, "unauthenticated");
+    }
+    await assertRejects(() => openKv({ ...options, database: ".." }), TypeError, 'database ".."');
+    await assertRejects(() => openKv(url as never), TypeError, "Expected { endpoints");
+  },
+);

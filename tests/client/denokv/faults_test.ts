@@ -7,17 +7,25 @@ import { KvError, openKv } from "@raftkv/denokv";
 import { encodeKey } from "@raftkv/denokv/key";
 import { failureBody } from "../../../server/service/calls/error_response.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
+import { type Script, ScriptedSocket } from "./scripted_socket.ts";
 
-type Script = (url: string, init: RequestInit) => Response | Promise<Response>;
+/** Watches always use HTTP, so only the tests of reads run on both transports. */
+const VARIANTS = [["", "HTTP"], [", over a WebSocket", "WebSocket"]] as const;
 
-function openScripted(timers: VirtualTime, script: Script) {
+/** Opens a database whose nodes run `script` on one transport, and serve no call on the other. */
+function openScripted(
+  timers: VirtualTime,
+  script: Script,
+  transport: "HTTP" | "WebSocket" = "HTTP",
+) {
   return openKv({
     timers,
     endpoints: ["http://n1", "http://n2"],
     discover: false,
     random: () => 0,
     fetch: async (url, init) =>
-      url.includes("/deno/") ? await script(url, init) : Response.json({}),
+      transport === "HTTP" && url.includes("/deno/") ? await script(url, init) : Response.json({}),
+    webSocket: transport === "WebSocket" && ((url) => new ScriptedSocket(url, script)),
   });
 }
 
@@ -32,17 +40,20 @@ function failure(code: FailureCode): Response {
   return Response.json(failureBody(new ApiError(code)), { status: 400 });
 }
 
-Deno.test("a request leaves a node that hangs after 1.5 seconds", async () => {
-  const time = new VirtualTime();
-  await using kv = await openScripted(
-    time,
-    (url, { signal }) =>
-      url.startsWith("http://n1")
-        ? new Promise((_, reject) => signal?.addEventListener("abort", reject))
-        : binary(SNAPSHOT_READ_OUTPUT.encode({ ranges: [{ count: 7 }] })),
-  );
-  assertEquals([await time.run(kv.count({ prefix: [] })), time.nowMs()], [7, 1_500]);
-});
+for (const [suffix, transport] of VARIANTS) {
+  Deno.test(`a request leaves a node that hangs after 1.5 seconds${suffix}`, async () => {
+    const time = new VirtualTime();
+    await using kv = await openScripted(
+      time,
+      (url, { signal }) =>
+        url.startsWith("http://n1")
+          ? new Promise((_, reject) => signal?.addEventListener("abort", reject))
+          : binary(SNAPSHOT_READ_OUTPUT.encode({ ranges: [{ count: 7 }] })),
+      transport,
+    );
+    assertEquals([await time.run(kv.count({ prefix: [] })), time.nowMs()], [7, 1_500]);
+  });
+}
 
 Deno.test("a silent watch is opened again, and only a raw one repeats the state", async () => {
   for (const [raw, expected] of [[false, ["01", "02"]], [true, ["01", "01"]]] as const) {
@@ -67,22 +78,24 @@ Deno.test("a silent watch is opened again, and only a raw one repeats the state"
   }
 });
 
-Deno.test("a list shrinks batches that are too large, and continues after a failure", async () => {
-  const keys = [1, 2, 3].map((part) => encodeKey([part]));
-  let isDenied = false;
-  await using kv = await openScripted(new VirtualTime(), (_, { body }) => {
-    const { start = "", limit = 0 } = SNAPSHOT_READ.decode(body as Uint8Array).ranges![0]!;
-    if (isDenied || limit > 1) return failure(isDenied ? "permission_denied" : "range_too_large");
-    const values = keys.filter((key) => key >= start).slice(0, limit).map((key) => ({ key }));
-    return binary(SNAPSHOT_READ_OUTPUT.encode({ ranges: [{ values }] }));
+for (const [suffix, transport] of VARIANTS) {
+  Deno.test(`a list shrinks batches that are too large, and continues after a failure${suffix}`, async () => {
+    const keys = [1, 2, 3].map((part) => encodeKey([part]));
+    let isDenied = false;
+    await using kv = await openScripted(new VirtualTime(), (_, { body }) => {
+      const { start = "", limit = 0 } = SNAPSHOT_READ.decode(body as Uint8Array).ranges![0]!;
+      if (isDenied || limit > 1) return failure(isDenied ? "permission_denied" : "range_too_large");
+      const values = keys.filter((key) => key >= start).slice(0, limit).map((key) => ({ key }));
+      return binary(SNAPSHOT_READ_OUTPUT.encode({ ranges: [{ values }] }));
+    }, transport);
+    const list = kv.keys({ prefix: [] });
+    assert(!(await list.next()).done);
+    isDenied = true;
+    await assertRejects(() => list.next(), KvError);
+    isDenied = false;
+    assertEquals(await Array.fromAsync(list, ({ key }) => key), [[2], [3]]);
   });
-  const list = kv.keys({ prefix: [] });
-  assert(!(await list.next()).done);
-  isDenied = true;
-  await assertRejects(() => list.next(), KvError);
-  isDenied = false;
-  assertEquals(await Array.fromAsync(list, ({ key }) => key), [[2], [3]]);
-});
+}
 
 Deno.test("a page of another server is not taken for a missing key", async () => {
   await using kv = await openScripted(new VirtualTime(), () => new Response(""));

@@ -1,24 +1,18 @@
 // Listeners that lose their messages, at a real node. Each listener has a clock that the test moves.
 
 import { assert, assertEquals, assertInstanceOf } from "@std/assert";
-import {
-  ClaimLostError,
-  type DenoKv,
-  type KvDelivery,
-  type KvListenOptions,
-  openKv,
-} from "@raftkv/denokv";
-import { RaftKV } from "@raftkv/embed";
+import { ClaimLostError, type DenoKv, type KvDelivery, type KvListenOptions } from "@raftkv/denokv";
+import type { EmbeddedDenoKv } from "@raftkv/embed";
 import { until } from "../../support/harness/until.ts";
-import { optionsOf, refusal } from "../../support/client/intercepted_client.ts";
+import { refusal } from "../../support/client/intercepted_client.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
+import { type Transport, type TransportTest, variantsOf } from "./transports.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 const LEASE_MS = 4_000;
 const LAST_ATTEMPT = { backoffSchedule: [], keysIfUndelivered: [["dead"]] };
 const RUNNING = { prefix: ["raftkv:queue", "running"] };
 
-type Store = Awaited<ReturnType<typeof RaftKV.openKv>>;
 type Handler = (value: unknown, delivery: KvDelivery) => unknown;
 
 const NEVER: Handler = () => new Promise(() => {});
@@ -27,10 +21,15 @@ const UNTIL_LOST: Handler = (_, { signal }) =>
   new Promise((resolve) => signal.addEventListener("abort", resolve));
 
 /** Starts a listener. One whose time does not pass is as good as dead. */
-async function listener(store: Store, handler: Handler, options: KvListenOptions = {}) {
+async function listener(
+  transport: Transport,
+  store: EmbeddedDenoKv,
+  handler: Handler,
+  options: KvListenOptions = {},
+) {
   const time = Object.assign(new VirtualTime(), { dateMs: () => Date.now() + time.nowMs() });
   const network = { isDown: false, deniedWrites: 0, pending: 0 };
-  const kv = await openKv(optionsOf(store, {
+  const kv = await transport.openClient(store, {
     timers: time,
     random: () => 0.5,
     intercept: (url, send) => {
@@ -41,7 +40,7 @@ async function listener(store: Store, handler: Handler, options: KvListenOptions
       network.pending++;
       return send().finally(() => network.pending--);
     },
-  }));
+  });
   const [deliveries, errors]: [KvDelivery[], unknown[]] = [[], []];
   const listening = kv.listenQueue((value, delivery) => {
     deliveries.push(delivery);
@@ -78,156 +77,197 @@ function kindOf(error: unknown): string {
   return error.kind;
 }
 
-Deno.test("a handler that was written for Deno KV gets no second argument", async () => {
-  await using store = await RaftKV.openKv(PATIENT);
-  await store.enqueue("job");
-  const stop = new AbortController();
-  const seen: unknown[] = [];
-  await store.listenQueue((_, isDryRun: unknown = false) => {
-    seen.push(isDryRun);
-    stop.abort();
-  }, { signal: stop.signal });
-  assertEquals(seen, [false]);
-});
+/** Registers a test without and with the WebSocket. */
+function onBothTransports(name: string, body: TransportTest): void {
+  for (const variant of variantsOf(name, body)) Deno.test(...variant);
+}
 
-Deno.test("each death of a listener uses an attempt, and the last gives the message up", async () => {
-  await using store = await RaftKV.openKv(PATIENT);
-  await store.enqueue("poison", { backoffSchedule: [1_000], keysIfUndelivered: [["dead"]] });
-  await using first = await listener(store, NEVER, { concurrency: 1 });
-  await first.got(1);
-  await using second = await listener(store, NEVER, { concurrency: 1 });
-  await second.passUntil(() => second.deliveries.length > 0);
-  assert(second.nowMs() >= LEASE_MS + 1_000, "it waits for its backoff");
-  await using third = await listener(store, NEVER);
-  await third.passUntil(hasFailed(store));
-  const [failed] = await Array.fromAsync(store.failedMessages());
-  assertEquals([failed?.attempts, (await store.get(["dead"])).value], [2, "poison"]);
-  assertEquals([first, second, third].map((each) => each.deliveries[0]?.attempt), [
-    1,
-    2,
-    undefined,
-  ]);
-});
+onBothTransports(
+  "a handler that was written for Deno KV gets no second argument",
+  async (transport) => {
+    await using store = await transport.openStore(PATIENT);
+    await store.enqueue("job");
+    const stop = new AbortController();
+    const seen: unknown[] = [];
+    await store.listenQueue((_, isDryRun: unknown = false) => {
+      seen.push(isDryRun);
+      stop.abort();
+    }, { signal: stop.signal });
+    assertEquals(seen, [false]);
+  },
+);
 
-Deno.test("messages that die together get a claim each for their last attempt", async () => {
-  await using store = await RaftKV.openKv(PATIENT);
-  await store.atomic().enqueue("poison", LAST_ATTEMPT).enqueue("good", LAST_ATTEMPT).commit();
-  await using first = await listener(store, NEVER, { concurrency: 2 });
-  await first.got(2);
-  await using second = await listener(store, NEVER, { concurrency: 2 });
-  await second.passUntil(() => second.deliveries.length === 2);
-  const leases = await store.count({ prefix: ["raftkv:queue", "leases"] });
-  assertEquals([leases, (await store.queueStats()).failed], [2, 0]);
-});
-
-Deno.test("a close aborts the signal, and uses no attempt whether the handler ends or not", async () => {
-  for (const handler of [NEVER, UNTIL_LOST]) {
-    await using store = await RaftKV.openKv(PATIENT);
-    await store.enqueue("a", LAST_ATTEMPT);
-    await using first = await listener(store, handler);
+onBothTransports(
+  "each death of a listener uses an attempt, and the last gives the message up",
+  async (transport) => {
+    await using store = await transport.openStore(PATIENT);
+    await store.enqueue("poison", { backoffSchedule: [1_000], keysIfUndelivered: [["dead"]] });
+    await using first = await listener(transport, store, NEVER, { concurrency: 1 });
     await first.got(1);
-    await first.kv.close();
-    assertEquals([first.deliveries[0]?.signal.reason.name, first.errors], ["AbortError", []]);
-    await using second = await listener(store, () => {});
+    await using second = await listener(transport, store, NEVER, { concurrency: 1 });
     await second.passUntil(() => second.deliveries.length > 0);
-    assertEquals(second.deliveries[0]?.attempt, 1);
-  }
-});
+    assert(second.nowMs() >= LEASE_MS + 1_000, "it waits for its backoff");
+    await using third = await listener(transport, store, NEVER);
+    await third.passUntil(hasFailed(store));
+    const [failed] = await Array.fromAsync(store.failedMessages());
+    assertEquals([failed?.attempts, (await store.get(["dead"])).value], [2, "poison"]);
+    assertEquals([first, second, third].map((each) => each.deliveries[0]?.attempt), [
+      1,
+      2,
+      undefined,
+    ]);
+  },
+);
 
-Deno.test("a claim of an earlier release returns its message without using an attempt", async () => {
-  await using store = await RaftKV.openKv(PATIENT);
-  await store.atomic()
-    .set(["raftkv:queue", "leases", "old"], LEASE_MS)
-    .set([...RUNNING.prefix, "old", "00"], { value: "a", backoffSchedule: [], losses: 3 })
-    .commit();
-  await using worker = await listener(store, NEVER);
-  await worker.passUntil(() => worker.deliveries.length > 0);
-  const [lease] = await Array.fromAsync(store.list({ prefix: ["raftkv:queue", "leases"] }));
-  assertEquals(Number(lease?.value), LEASE_MS, "as an earlier release reads the new lease");
-});
+onBothTransports(
+  "messages that die together get a claim each for their last attempt",
+  async (transport) => {
+    await using store = await transport.openStore(PATIENT);
+    await store.atomic().enqueue("poison", LAST_ATTEMPT).enqueue("good", LAST_ATTEMPT).commit();
+    await using first = await listener(transport, store, NEVER, { concurrency: 2 });
+    await first.got(2);
+    await using second = await listener(transport, store, NEVER, { concurrency: 2 });
+    await second.passUntil(() => second.deliveries.length === 2);
+    const leases = await store.count({ prefix: ["raftkv:queue", "leases"] });
+    assertEquals([leases, (await store.queueStats()).failed], [2, 0]);
+  },
+);
 
-Deno.test("a handler learns that its message was deleted or overwritten, and so does onError", async () => {
-  for (const kind of ["deleted", "overwritten"]) {
-    await using store = await RaftKV.openKv(PATIENT);
+onBothTransports(
+  "a close aborts the signal, and uses no attempt whether the handler ends or not",
+  async (transport) => {
+    for (const handler of [NEVER, UNTIL_LOST]) {
+      await using store = await transport.openStore(PATIENT);
+      await store.enqueue("a", LAST_ATTEMPT);
+      await using first = await listener(transport, store, handler);
+      await first.got(1);
+      await first.kv.close();
+      assertEquals([first.deliveries[0]?.signal.reason.name, first.errors], ["AbortError", []]);
+      await using second = await listener(transport, store, () => {});
+      await second.passUntil(() => second.deliveries.length > 0);
+      assertEquals(second.deliveries[0]?.attempt, 1);
+    }
+  },
+);
+
+onBothTransports(
+  "a claim of an earlier release returns its message without using an attempt",
+  async (transport) => {
+    await using store = await transport.openStore(PATIENT);
+    await store.atomic()
+      .set(["raftkv:queue", "leases", "old"], LEASE_MS)
+      .set([...RUNNING.prefix, "old", "00"], { value: "a", backoffSchedule: [], losses: 3 })
+      .commit();
+    await using worker = await listener(transport, store, NEVER);
+    await worker.passUntil(() => worker.deliveries.length > 0);
+    const [lease] = await Array.fromAsync(store.list({ prefix: ["raftkv:queue", "leases"] }));
+    assertEquals(Number(lease?.value), LEASE_MS, "as an earlier release reads the new lease");
+  },
+);
+
+onBothTransports(
+  "a handler learns that its message was deleted or overwritten, and so does onError",
+  async (transport) => {
+    for (const kind of ["deleted", "overwritten"]) {
+      await using store = await transport.openStore(PATIENT);
+      await store.enqueue("a");
+      await using worker = await listener(transport, store, UNTIL_LOST, { leaseMs: 3_600_000 });
+      await worker.got(1);
+      const [{ key } = { key: [] }] = await Array.fromAsync(store.keys(RUNNING));
+      await (kind === "deleted" ? store.deletePrefix([]) : store.set(key, { value: "b" }));
+      await worker.passUntil(() => worker.errors.length > 0);
+      assertEquals([worker.deliveries[0]?.signal.reason, ...worker.errors].map(kindOf), [
+        kind,
+        kind,
+      ]);
+      assertEquals(await store.count(RUNNING), kind === "deleted" ? 0 : 1);
+    }
+  },
+);
+
+onBothTransports(
+  "the late result of a listener does not touch the message that another has taken",
+  async (transport) => {
+    await using store = await transport.openStore(PATIENT);
     await store.enqueue("a");
-    await using worker = await listener(store, UNTIL_LOST, { leaseMs: 3_600_000 });
+    const finish = Promise.withResolvers<void>();
+    await using paused = await listener(transport, store, () => finish.promise, { concurrency: 1 });
+    await paused.got(1);
+    await using other = await listener(transport, store, NEVER);
+    await other.passUntil(() => other.deliveries.length > 0);
+    finish.resolve();
+    await until("the report", () => paused.errors.length > 0);
+    assertEquals([paused.errors.map(kindOf), await store.count(RUNNING)], [["deleted"], 1]);
+  },
+);
+
+onBothTransports(
+  "an outage aborts the signal within the lease, and uses no attempt",
+  async (transport) => {
+    await using store = await transport.openStore(PATIENT);
+    await store.enqueue("a", LAST_ATTEMPT);
+    await using worker = await listener(transport, store, UNTIL_LOST);
     await worker.got(1);
-    const [{ key } = { key: [] }] = await Array.fromAsync(store.keys(RUNNING));
-    await (kind === "deleted" ? store.deletePrefix([]) : store.set(key, { value: "b" }));
+    const { signal } = worker.deliveries[0]!;
+    worker.network.isDown = true;
+    await worker.passUntil(() => signal.aborted);
+    assertEquals([kindOf(signal.reason), worker.nowMs()], ["unreachable", LEASE_MS]);
+    assertEquals(signal.reason.cause.message.split(",")[0], "Attempts have failed");
+    worker.network.isDown = false;
+    await worker.passUntil(() => worker.deliveries.length === 2);
+    assertEquals([worker.deliveries[1]?.attempt, worker.errors], [1, [signal.reason]]);
+  },
+);
+
+onBothTransports(
+  "a handler that does not read its signal finishes its message through an outage",
+  async (transport) => {
+    await using store = await transport.openStore(PATIENT);
+    await store.enqueue("a");
+    const finish = Promise.withResolvers<void>();
+    await using worker = await listener(transport, store, () => finish.promise);
+    await worker.got(1);
+    worker.network.isDown = true;
+    await worker.passUntil(() => worker.nowMs() > 2 * LEASE_MS);
+    finish.resolve();
+    worker.network.isDown = false;
+    await worker.passUntil(async () => await store.count(RUNNING) === 0);
+    const { ready, delayed } = await store.queueStats();
+    assertEquals([ready + delayed, worker.deliveries.length, worker.errors], [0, 1, []]);
+  },
+);
+
+onBothTransports(
+  "a handler that blocks its process past the lease and then stops has failed",
+  async (transport) => {
+    await using store = await transport.openStore(PATIENT);
+    await store.enqueue("a", LAST_ATTEMPT);
+    const time = new VirtualTime();
+    let blockedMs = 0;
+    const timers = { nowMs: () => time.nowMs() + blockedMs, after: time.after.bind(time) };
+    await using kv = await transport.openClient(store, { timers });
+    const errors: unknown[] = [];
+    void kv.listenQueue((value, delivery) => {
+      blockedMs += LEASE_MS;
+      return UNTIL_LOST(value, delivery);
+    }, { leaseMs: LEASE_MS, onError: (error) => errors.push(error) });
+    await until("the delivery", () => blockedMs > 0);
+    await time.pass(LEASE_MS / 4);
+    await until("the report", () => errors.length > 0);
+    assertEquals([errors.map(kindOf), await hasFailed(store)()], [["paused"], true]);
+  },
+);
+
+onBothTransports(
+  "a listener that may not write a message's keys gives it up without them",
+  async (transport) => {
+    await using store = await transport.openStore(PATIENT);
+    await store.enqueue("a", LAST_ATTEMPT);
+    await using dead = await listener(transport, store, NEVER, { concurrency: 1 });
+    await dead.got(1);
+    await using worker = await listener(transport, store, NEVER);
+    worker.network.deniedWrites = 1;
     await worker.passUntil(() => worker.errors.length > 0);
-    assertEquals([worker.deliveries[0]?.signal.reason, ...worker.errors].map(kindOf), [kind, kind]);
-    assertEquals(await store.count(RUNNING), kind === "deleted" ? 0 : 1);
-  }
-});
-
-Deno.test("the late result of a listener does not touch the message that another has taken", async () => {
-  await using store = await RaftKV.openKv(PATIENT);
-  await store.enqueue("a");
-  const finish = Promise.withResolvers<void>();
-  await using paused = await listener(store, () => finish.promise, { concurrency: 1 });
-  await paused.got(1);
-  await using other = await listener(store, NEVER);
-  await other.passUntil(() => other.deliveries.length > 0);
-  finish.resolve();
-  await until("the report", () => paused.errors.length > 0);
-  assertEquals([paused.errors.map(kindOf), await store.count(RUNNING)], [["deleted"], 1]);
-});
-
-Deno.test("an outage aborts the signal within the lease, and uses no attempt", async () => {
-  await using store = await RaftKV.openKv(PATIENT);
-  await store.enqueue("a", LAST_ATTEMPT);
-  await using worker = await listener(store, UNTIL_LOST);
-  await worker.got(1);
-  const { signal } = worker.deliveries[0]!;
-  worker.network.isDown = true;
-  await worker.passUntil(() => signal.aborted);
-  assertEquals([kindOf(signal.reason), worker.nowMs()], ["unreachable", LEASE_MS]);
-  assertEquals(signal.reason.cause.message.split(",")[0], "Attempts have failed");
-  worker.network.isDown = false;
-  await worker.passUntil(() => worker.deliveries.length === 2);
-  assertEquals([worker.deliveries[1]?.attempt, worker.errors], [1, [signal.reason]]);
-});
-
-Deno.test("a handler that does not read its signal finishes its message through an outage", async () => {
-  await using store = await RaftKV.openKv(PATIENT);
-  await store.enqueue("a");
-  const finish = Promise.withResolvers<void>();
-  await using worker = await listener(store, () => finish.promise);
-  await worker.got(1);
-  worker.network.isDown = true;
-  await worker.passUntil(() => worker.nowMs() > 2 * LEASE_MS);
-  finish.resolve();
-  worker.network.isDown = false;
-  await worker.passUntil(async () => await store.count(RUNNING) === 0);
-  const { ready, delayed } = await store.queueStats();
-  assertEquals([ready + delayed, worker.deliveries.length, worker.errors], [0, 1, []]);
-});
-
-Deno.test("a handler that blocks its process past the lease and then stops has failed", async () => {
-  await using store = await RaftKV.openKv(PATIENT);
-  await store.enqueue("a", LAST_ATTEMPT);
-  const time = new VirtualTime();
-  let blockedMs = 0;
-  const timers = { nowMs: () => time.nowMs() + blockedMs, after: time.after.bind(time) };
-  await using kv = await openKv(optionsOf(store, { timers }));
-  const errors: unknown[] = [];
-  void kv.listenQueue((value, delivery) => {
-    blockedMs += LEASE_MS;
-    return UNTIL_LOST(value, delivery);
-  }, { leaseMs: LEASE_MS, onError: (error) => errors.push(error) });
-  await until("the delivery", () => blockedMs > 0);
-  await time.pass(LEASE_MS / 4);
-  await until("the report", () => errors.length > 0);
-  assertEquals([errors.map(kindOf), await hasFailed(store)()], [["paused"], true]);
-});
-
-Deno.test("a listener that may not write a message's keys gives it up without them", async () => {
-  await using store = await RaftKV.openKv(PATIENT);
-  await store.enqueue("a", LAST_ATTEMPT);
-  await using dead = await listener(store, NEVER, { concurrency: 1 });
-  await dead.got(1);
-  await using worker = await listener(store, NEVER);
-  worker.network.deniedWrites = 1;
-  await worker.passUntil(() => worker.errors.length > 0);
-  assertEquals([await hasFailed(store)(), (await store.get(["dead"])).value], [true, null]);
-});
+    assertEquals([await hasFailed(store)(), (await store.get(["dead"])).value], [true, null]);
+  },
+);

@@ -1,36 +1,18 @@
 // Queues at a real node.
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { type DenoKv, KvError, openKv, type OpenKvOptions } from "@raftkv/denokv";
-import { RaftKV } from "@raftkv/embed";
+import { type DenoKv, KvError } from "@raftkv/denokv";
+import type { Intercept } from "../../support/client/intercepted_client.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { until } from "../../support/harness/until.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 import { heavy } from "../../support/heavy.ts";
+import { type TransportTest, variantsOf } from "./transports.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 const QUIET = { onError: () => {} };
 const EMPTY = { ready: 0, delayed: 0, running: 0, failed: 0, readySince: null };
 const NEVER = () => new Promise<void>(() => {});
-
-type Store = Awaited<ReturnType<typeof RaftKV.openKv>>;
-type Intercept = (url: string, send: () => Promise<Response>) => Promise<Response>;
-
-/** Opens another client of a store, whose requests pass `intercept`. */
-function clientOf(
-  { node }: Store,
-  { intercept = (_, send) => send(), ...options }: Partial<OpenKvOptions> & {
-    intercept?: Intercept;
-  } = {},
-): Promise<DenoKv> {
-  return openKv({
-    ...PATIENT,
-    endpoints: [node.url],
-    discover: false,
-    ...options,
-    fetch: (url, init) => intercept(url, () => node.fetch(new Request(url, init))),
-  });
-}
 
 async function fill(kv: DenoKv, values: readonly unknown[]): Promise<void> {
   for (let at = 0; at < values.length; at += 999) {
@@ -51,94 +33,116 @@ function drained(kv: DenoKv): Promise<unknown> {
 
 const numbers = (length: number) => Array.from({ length }, (_, at) => at);
 
-Deno.test("messages arrive in order with their types, and only if their write is applied", async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
-  const values = [undefined, new Date(0), Uint8Array.of(1), new Set([1n]), ...numbers(150)];
-  const { versionstamp } = await kv.set(["a"], 1);
-  await kv.atomic().check({ key: ["a"], versionstamp: null }).enqueue("refused").commit();
-  await kv.atomic().check({ key: ["a"], versionstamp }).enqueue("first").commit();
-  await fill(kv, values);
-  const seen: unknown[] = [];
-  const listening = kv.listenQueue((value) => void seen.push(value));
-  await drained(kv);
-  await kv.enqueue("last");
-  await drained(kv);
-  assertEquals([seen, await kv.queueStats()], [["first", ...values, "last"], EMPTY]);
-  await kv.close();
-  await listening;
-  await assertRejects(() => kv.listenQueue(() => {}), Error, "Queue already closed");
-});
+/** Registers a test without and with the WebSocket. The socket variants together take seconds. */
+function onBothTransports(name: string, body: TransportTest, { test }: typeof heavy = Deno): void {
+  const [plain, socket] = variantsOf(name, body);
+  test(...plain);
+  heavy.test(...socket);
+}
 
-Deno.test("three consumers get each message once, and each runs its number at most", async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
-  const seen: number[] = [];
-  const most = [0, 0, 0];
-  const consumers = await Promise.all(most.map(() => clientOf(kv)));
-  consumers.forEach((consumer, at) => {
-    let running = 0;
-    void consumer.listenQueue(async (value) => {
-      most[at] = Math.max(most[at]!, ++running);
-      // No consumer can finish the queue alone.
-      await until("all consumers", () => most.every((count) => count > 0));
-      seen.push(value);
-      running--;
-    }, { concurrency: 20, leaseMs: 60_000 });
-  });
-  await fill(kv, numbers(300));
-  await drained(kv);
-  await Promise.all(consumers.map((each) => each.close()));
-  assertEquals([seen.sort((a, b) => a - b), most], [numbers(300), [20, 20, 20]]);
-});
+onBothTransports(
+  "messages arrive in order with their types, and only if their write is applied",
+  async (transport) => {
+    await using kv = await transport.openStore(PATIENT);
+    const values = [undefined, new Date(0), Uint8Array.of(1), new Set([1n]), ...numbers(150)];
+    const { versionstamp } = await kv.set(["a"], 1);
+    await kv.atomic().check({ key: ["a"], versionstamp: null }).enqueue("refused").commit();
+    await kv.atomic().check({ key: ["a"], versionstamp }).enqueue("first").commit();
+    await fill(kv, values);
+    const seen: unknown[] = [];
+    const listening = kv.listenQueue((value) => void seen.push(value));
+    await drained(kv);
+    await kv.enqueue("last");
+    await drained(kv);
+    assertEquals([seen, await kv.queueStats()], [["first", ...values, "last"], EMPTY]);
+    await kv.close();
+    await listening;
+    await assertRejects(() => kv.listenQueue(() => {}), Error, "Queue already closed");
+  },
+);
 
-Deno.test("a message waits for its delay, and one without any ignores the clocks", async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
-  const timers = Object.assign(new VirtualTime(), { dateMs: () => Date.now() + 3.6e6 });
-  await using ahead = await clientOf(kv, { timers });
-  const seen = new Map<string, number>();
-  void kv.listenQueue((name) => void seen.set(name, Date.now()));
-  const startMs = Date.now();
-  await kv.atomic().enqueue("month", { delay: 30 * 864e5 }).enqueue("soon", { delay: 150 })
-    .commit();
-  await ahead.enqueue("now");
-  await until("two messages", () => seen.has("soon") && seen.has("now"));
-  assert(seen.get("soon")! >= startMs + 150);
-  assertEquals([seen.size, (await kv.queueStats()).delayed], [2, 1]);
-});
+onBothTransports(
+  "three consumers get each message once, and each runs its number at most",
+  async (transport) => {
+    await using kv = await transport.openStore(PATIENT);
+    const seen: number[] = [];
+    const most = [0, 0, 0];
+    const consumers = await Promise.all(most.map(() => transport.openClient(kv)));
+    consumers.forEach((consumer, at) => {
+      let running = 0;
+      void consumer.listenQueue(async (value) => {
+        most[at] = Math.max(most[at]!, ++running);
+        // No consumer can finish the queue alone.
+        await until("all consumers", () => most.every((count) => count > 0));
+        seen.push(value);
+        running--;
+      }, { concurrency: 20, leaseMs: 60_000 });
+    });
+    await fill(kv, numbers(300));
+    await drained(kv);
+    await Promise.all(consumers.map((each) => each.close()));
+    assertEquals([seen.sort((a, b) => a - b), most], [numbers(300), [20, 20, 20]]);
+  },
+);
 
-Deno.test("a message that keeps failing ends at its keys and among the failed ones", async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
-  const errors: unknown[] = [];
-  void kv.listenQueue((job) => {
-    job.changed = true;
-    throw new RangeError("No");
-  }, { onError: (error) => errors.push(error) });
-  const keysIfUndelivered = [["dead", 1], ["dead", 2n]];
-  await kv.enqueue({ id: 7 }, { backoffSchedule: [0, 20], keysIfUndelivered });
-  await until("the failure", async () => (await kv.queueStats()).failed === 1);
-  const [failed] = await Array.fromAsync(kv.failedMessages());
-  const { key, value, attempts, error } = failed!;
-  assertEquals([value, attempts, error, errors.length], [{ id: 7 }, 3, "RangeError: No", 3]);
-  for (const entry of await kv.getMany(keysIfUndelivered)) assertEquals(entry.value, { id: 7 });
-  assert(Number(await kv.expiresAt(key)) > Date.now() + 6 * 864e5);
-  await kv.delete(key);
-  assertEquals(await kv.queueStats(), EMPTY);
-});
+onBothTransports(
+  "a message waits for its delay, and one without any ignores the clocks",
+  async (transport) => {
+    await using kv = await transport.openStore(PATIENT);
+    const timers = Object.assign(new VirtualTime(), { dateMs: () => Date.now() + 3.6e6 });
+    await using ahead = await transport.openClient(kv, { timers });
+    const seen = new Map<string, number>();
+    void kv.listenQueue((name) => void seen.set(name, Date.now()));
+    const startMs = Date.now();
+    await kv.atomic().enqueue("month", { delay: 30 * 864e5 }).enqueue("soon", { delay: 150 })
+      .commit();
+    await ahead.enqueue("now");
+    await until("two messages", () => seen.has("soon") && seen.has("now"));
+    assert(seen.get("soon")! >= startMs + 150);
+    assertEquals([seen.size, (await kv.queueStats()).delayed], [2, 1]);
+  },
+);
 
-Deno.test("the messages of a closed consumer return, also after a restart, without using an attempt", async () => {
-  using directory = new TemporaryDirectory();
-  const options = { ...PATIENT, directory: directory.path };
-  const first = await RaftKV.openKv(options);
-  await first.enqueue("a", { backoffSchedule: [] });
-  const listening = first.listenQueue(NEVER, { leaseMs: 100 });
-  await until("the claim", async () => (await first.queueStats()).running === 1);
-  await first.close();
-  await listening;
-  await using kv = await RaftKV.openKv(options);
-  const seen: unknown[] = [];
-  void kv.listenQueue((value) => void seen.push(value), { leaseMs: 100 });
-  await drained(kv);
-  assertEquals([seen, await kv.queueStats()], [["a"], EMPTY]);
-});
+onBothTransports(
+  "a message that keeps failing ends at its keys and among the failed ones",
+  async (transport) => {
+    await using kv = await transport.openStore(PATIENT);
+    const errors: unknown[] = [];
+    void kv.listenQueue((job) => {
+      job.changed = true;
+      throw new RangeError("No");
+    }, { onError: (error) => errors.push(error) });
+    const keysIfUndelivered = [["dead", 1], ["dead", 2n]];
+    await kv.enqueue({ id: 7 }, { backoffSchedule: [0, 20], keysIfUndelivered });
+    await until("the failure", async () => (await kv.queueStats()).failed === 1);
+    const [failed] = await Array.fromAsync(kv.failedMessages());
+    const { key, value, attempts, error } = failed!;
+    assertEquals([value, attempts, error, errors.length], [{ id: 7 }, 3, "RangeError: No", 3]);
+    for (const entry of await kv.getMany(keysIfUndelivered)) assertEquals(entry.value, { id: 7 });
+    assert(Number(await kv.expiresAt(key)) > Date.now() + 6 * 864e5);
+    await kv.delete(key);
+    assertEquals(await kv.queueStats(), EMPTY);
+  },
+);
+
+onBothTransports(
+  "the messages of a closed consumer return, also after a restart, without using an attempt",
+  async (transport) => {
+    using directory = new TemporaryDirectory();
+    const options = { ...PATIENT, directory: directory.path };
+    const first = await transport.openStore(options);
+    await first.enqueue("a", { backoffSchedule: [] });
+    const listening = first.listenQueue(NEVER, { leaseMs: 100 });
+    await until("the claim", async () => (await first.queueStats()).running === 1);
+    await first.close();
+    await listening;
+    await using kv = await transport.openStore(options);
+    const seen: unknown[] = [];
+    void kv.listenQueue((value) => void seen.push(value), { leaseMs: 100 });
+    await drained(kv);
+    assertEquals([seen, await kv.queueStats()], [["a"], EMPTY]);
+  },
+);
 
 /** Returns a clock that runs only when the test says so, and a count of a client's requests. */
 function observed() {
@@ -159,138 +163,161 @@ function observed() {
   return { options: { timers: time, intercept }, requests, pass };
 }
 
-Deno.test("a slow handler keeps its message, and an idle consumer sends nothing", async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
-  const { options, requests, pass } = observed();
-  await using one = await clientOf(kv, options);
-  await using other = await clientOf(kv, options);
-  const finish = Promise.withResolvers<void>();
-  let deliveries = 0;
-  await kv.enqueue("slow");
-  for (const each of [one, other]) {
-    void each.listenQueue(() => (deliveries++, finish.promise), { leaseMs: 4_000 });
-  }
-  await until("the delivery", () => deliveries > 0);
-  await pass(12_000);
-  finish.resolve();
-  await drained(kv);
-  await pass(2_000);
-  const { sent } = requests;
-  await pass(12_000);
-  assertEquals(deliveries, 1);
-  // The node's pings follow the real clock, so the watches are opened again, with a read for each.
-  assert(requests.sent - sent <= requests.watches - 2, JSON.stringify(requests));
-});
-
-Deno.test("a claim whose outcome is unknown returns its messages, without using an attempt", async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
-  await kv.enqueue("a", { backoffSchedule: [] });
-  let isFirst = true;
-  await using consumer = await clientOf(kv, {
-    intercept: async (url, send) => {
-      const response = await send();
-      if (!url.includes("atomic_write") || !isFirst) return response;
-      isFirst = false;
-      const error = { code: "session_expired", message: "", retryable: false, outcome: "unknown" };
-      return Response.json({ error }, { status: 409 });
-    },
-  });
-  const seen: unknown[] = [];
-  void consumer.listenQueue((value) => void seen.push(value), { leaseMs: 100 });
-  await until("the message", () => seen.length > 0);
-  await drained(kv);
-  assertEquals(seen, ["a"]);
-});
-
-Deno.test("a consumer drops a claim that has ended before its response arrived", async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
-  await kv.enqueue("a");
-  const seen: string[] = [];
-  const stop = new AbortController();
-  await using slow = await clientOf(kv, {
-    intercept: async (url, send) => {
-      const response = await send();
-      if (!url.includes("atomic_write") || stop.signal.aborted) return response;
-      void kv.listenQueue(() => void seen.push("other"), { leaseMs: 100 });
-      await until("the other consumer", () => seen.length > 0);
-      stop.abort();
-      return response;
-    },
-  });
-  await slow.listenQueue(() => void seen.push("slow"), { leaseMs: 100, signal: stop.signal });
-  assertEquals(seen.filter((name) => name === "slow"), []);
-});
-
-Deno.test("a signal ends a listener after its handlers, and a close puts back what it has just claimed", async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
-  await fill(kv, numbers(3));
-  const stop = new AbortController();
-  await kv.listenQueue(async () => {
-    stop.abort();
-    await kv.set(["done"], true);
-  }, { signal: stop.signal, concurrency: 1 });
-  assertEquals([(await kv.queueStats()).ready, (await kv.get(["done"])).value], [2, true]);
-  const closing: DenoKv = await clientOf(kv, {
-    intercept: (url, send) => {
-      if (url.includes("atomic_write")) void closing.close();
-      return send();
-    },
-  });
-  await closing.listenQueue(() => assert(false));
-  const { ready, running } = await kv.queueStats();
-  assertEquals([ready, running], [2, 0]);
-});
-
-Deno.test("lists, counts and cursors skip the queue, and deleting everything empties it", async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
-  await kv.atomic().set(["a"], 1).set(["raftkv:queue"], 1).set(["z"], 1).commit();
-  await fill(kv, numbers(5));
-  const all = [["a"], ["raftkv:queue"], ["z"]];
-  for (const batchSize of [1, 2, 3, 100]) {
-    for (const reverse of [false, true]) {
-      const keys = [];
-      let cursor = "";
-      do {
-        const page = kv.list({ prefix: [] }, { batchSize, reverse, cursor, limit: 2 });
-        for await (const { key } of page) keys.push(key);
-        ({ cursor } = page);
-      } while (cursor !== "");
-      assertEquals(keys, reverse ? all.toReversed() : all);
+onBothTransports(
+  "a slow handler keeps its message, and an idle consumer sends nothing",
+  async (transport) => {
+    await using kv = await transport.openStore(PATIENT);
+    const { options, requests, pass } = observed();
+    await using one = await transport.openClient(kv, options);
+    await using other = await transport.openClient(kv, options);
+    const finish = Promise.withResolvers<void>();
+    let deliveries = 0;
+    await kv.enqueue("slow");
+    for (const each of [one, other]) {
+      void each.listenQueue(() => (deliveries++, finish.promise), { leaseMs: 4_000 });
     }
-  }
-  assertEquals([await kv.count({ prefix: [] }), (await kv.queueStats()).ready], [3, 5]);
-  await kv.deletePrefix([]);
-  assertEquals(await kv.queueStats(), EMPTY);
-});
+    await until("the delivery", () => deliveries > 0);
+    await pass(12_000);
+    finish.resolve();
+    await drained(kv);
+    await pass(2_000);
+    const { sent } = requests;
+    await pass(12_000);
+    assertEquals(deliveries, 1);
+    // The node's pings follow the real clock, so the watches are opened again, with a read for each.
+    assert(requests.sent - sent <= requests.watches - 2, JSON.stringify(requests));
+  },
+);
 
-Deno.test("messages of the greatest size pass with all their copies, and wrong ones are refused", async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
-  const keysIfUndelivered = numbers(10).map((at) => ["dead", at]);
-  const large = new Uint8Array(130_000);
-  for (const _ of numbers(6)) await kv.enqueue(large, { keysIfUndelivered, backoffSchedule: [] });
-  const mistakes = [
-    () => kv.enqueue(new Uint8Array(131_072)),
-    () => kv.enqueue(() => {}),
-    () => kv.enqueue(1, { delay: -1 }),
-    () => kv.enqueue(1, { delay: NaN }),
-    () => kv.enqueue(1, { delay: 31 * 864e5 }),
-    () => kv.enqueue(1, { backoffSchedule: [1, 1, 1, 1, 1, 1] }),
-    () => kv.enqueue(1, { backoffSchedule: [3_600_001] }),
-    () => kv.enqueue(1, { keysIfUndelivered: [[]] }),
-    () => kv.enqueue(1, { keysIfUndelivered: [...keysIfUndelivered, ["more"]] }),
-    () => kv.listenQueue(null as never),
-    () => kv.listenQueue(() => {}, { concurrency: 0 }),
-    () => kv.listenQueue(() => {}, { leaseMs: NaN }),
-  ];
-  for (const mistake of mistakes) await assertRejects(mistake, TypeError);
-  await kv.set(["raftkv:queue", "ready", "not", "a message"], 5);
-  void kv.listenQueue(() => assert(false), QUIET);
-  await drained(kv);
-  assertEquals([(await kv.queueStats()).failed, await kv.count({ prefix: ["dead"] })], [7, 10]);
-});
+onBothTransports(
+  "a claim whose outcome is unknown returns its messages, without using an attempt",
+  async (transport) => {
+    await using kv = await transport.openStore(PATIENT);
+    await kv.enqueue("a", { backoffSchedule: [] });
+    let isFirst = true;
+    await using consumer = await transport.openClient(kv, {
+      intercept: async (url, send) => {
+        const response = await send();
+        if (!url.includes("atomic_write") || !isFirst) return response;
+        isFirst = false;
+        const error = {
+          code: "session_expired",
+          message: "",
+          retryable: false,
+          outcome: "unknown",
+        };
+        return Response.json({ error }, { status: 409 });
+      },
+    });
+    const seen: unknown[] = [];
+    void consumer.listenQueue((value) => void seen.push(value), { leaseMs: 100 });
+    await until("the message", () => seen.length > 0);
+    await drained(kv);
+    assertEquals(seen, ["a"]);
+  },
+);
 
-heavy.test("a backlog that fills the store is still consumed", async () => {
-  await using kv = await RaftKV.openKv({ ...PATIENT, settings: { "quota-bytes": 2 ** 24 } });
+onBothTransports(
+  "a consumer drops a claim that has ended before its response arrived",
+  async (transport) => {
+    await using kv = await transport.openStore(PATIENT);
+    await kv.enqueue("a");
+    const seen: string[] = [];
+    const stop = new AbortController();
+    await using slow = await transport.openClient(kv, {
+      intercept: async (url, send) => {
+        const response = await send();
+        if (!url.includes("atomic_write") || stop.signal.aborted) return response;
+        void kv.listenQueue(() => void seen.push("other"), { leaseMs: 100 });
+        await until("the other consumer", () => seen.length > 0);
+        stop.abort();
+        return response;
+      },
+    });
+    await slow.listenQueue(() => void seen.push("slow"), { leaseMs: 100, signal: stop.signal });
+    assertEquals(seen.filter((name) => name === "slow"), []);
+  },
+);
+
+onBothTransports(
+  "a signal ends a listener after its handlers, and a close puts back what it has just claimed",
+  async (transport) => {
+    await using kv = await transport.openStore(PATIENT);
+    await fill(kv, numbers(3));
+    const stop = new AbortController();
+    await kv.listenQueue(async () => {
+      stop.abort();
+      await kv.set(["done"], true);
+    }, { signal: stop.signal, concurrency: 1 });
+    assertEquals([(await kv.queueStats()).ready, (await kv.get(["done"])).value], [2, true]);
+    const closing: DenoKv = await transport.openClient(kv, {
+      intercept: (url, send) => {
+        if (url.includes("atomic_write")) void closing.close();
+        return send();
+      },
+    });
+    await closing.listenQueue(() => assert(false));
+    const { ready, running } = await kv.queueStats();
+    assertEquals([ready, running], [2, 0]);
+  },
+);
+
+onBothTransports(
+  "lists, counts and cursors skip the queue, and deleting everything empties it",
+  async (transport) => {
+    await using kv = await transport.openStore(PATIENT);
+    await kv.atomic().set(["a"], 1).set(["raftkv:queue"], 1).set(["z"], 1).commit();
+    await fill(kv, numbers(5));
+    const all = [["a"], ["raftkv:queue"], ["z"]];
+    for (const batchSize of [1, 2, 3, 100]) {
+      for (const reverse of [false, true]) {
+        const keys = [];
+        let cursor = "";
+        do {
+          const page = kv.list({ prefix: [] }, { batchSize, reverse, cursor, limit: 2 });
+          for await (const { key } of page) keys.push(key);
+          ({ cursor } = page);
+        } while (cursor !== "");
+        assertEquals(keys, reverse ? all.toReversed() : all);
+      }
+    }
+    assertEquals([await kv.count({ prefix: [] }), (await kv.queueStats()).ready], [3, 5]);
+    await kv.deletePrefix([]);
+    assertEquals(await kv.queueStats(), EMPTY);
+  },
+);
+
+onBothTransports(
+  "messages of the greatest size pass with all their copies, and wrong ones are refused",
+  async (transport) => {
+    await using kv = await transport.openStore(PATIENT);
+    const keysIfUndelivered = numbers(10).map((at) => ["dead", at]);
+    const large = new Uint8Array(130_000);
+    for (const _ of numbers(6)) await kv.enqueue(large, { keysIfUndelivered, backoffSchedule: [] });
+    const mistakes = [
+      () => kv.enqueue(new Uint8Array(131_072)),
+      () => kv.enqueue(() => {}),
+      () => kv.enqueue(1, { delay: -1 }),
+      () => kv.enqueue(1, { delay: NaN }),
+      () => kv.enqueue(1, { delay: 31 * 864e5 }),
+      () => kv.enqueue(1, { backoffSchedule: [1, 1, 1, 1, 1, 1] }),
+      () => kv.enqueue(1, { backoffSchedule: [3_600_001] }),
+      () => kv.enqueue(1, { keysIfUndelivered: [[]] }),
+      () => kv.enqueue(1, { keysIfUndelivered: [...keysIfUndelivered, ["more"]] }),
+      () => kv.listenQueue(null as never),
+      () => kv.listenQueue(() => {}, { concurrency: 0 }),
+      () => kv.listenQueue(() => {}, { leaseMs: NaN }),
+    ];
+    for (const mistake of mistakes) await assertRejects(mistake, TypeError);
+    await kv.set(["raftkv:queue", "ready", "not", "a message"], 5);
+    void kv.listenQueue(() => assert(false), QUIET);
+    await drained(kv);
+    assertEquals([(await kv.queueStats()).failed, await kv.count({ prefix: ["dead"] })], [7, 10]);
+  },
+);
+
+onBothTransports("a backlog that fills the store is still consumed", async (transport) => {
+  await using kv = await transport.openStore({ ...PATIENT, settings: { "quota-bytes": 2 ** 24 } });
   let sent = 0;
   const full = await assertRejects(async () => {
     for (;; sent++) await kv.enqueue([sent, new Uint8Array(120_000)]);
@@ -300,36 +327,43 @@ heavy.test("a backlog that fills the store is still consumed", async () => {
   void kv.listenQueue(([id]) => void seen.add(id));
   await drained(kv);
   assertEquals(seen.size, sent);
-});
+}, heavy);
 
-heavy.test("a handler that keeps failing on a full store is logged rarely", async () => {
-  await using kv = await RaftKV.openKv({ ...PATIENT, settings: { "quota-bytes": 2 ** 24 } });
-  await assertRejects(async () => {
-    for (;;) await kv.enqueue(new Uint8Array(120_000));
-  }, KvError);
-  const { error } = console;
-  const counts = { failed: 0, logged: 0 };
-  console.error = () => counts.logged++;
-  const stop = new AbortController();
-  const listening = kv.listenQueue(() => assert(++counts.failed < 0), { signal: stop.signal });
-  try {
-    await until("many failures", () => counts.failed > 20);
-  } finally {
-    stop.abort();
-    await listening.finally(() => console.error = error);
-  }
-  assert(counts.logged > 0 && counts.logged < 5, JSON.stringify(counts));
-});
+onBothTransports(
+  "a handler that keeps failing on a full store is logged rarely",
+  async (transport) => {
+    await using kv = await transport.openStore({
+      ...PATIENT,
+      settings: { "quota-bytes": 2 ** 24 },
+    });
+    await assertRejects(async () => {
+      for (;;) await kv.enqueue(new Uint8Array(120_000));
+    }, KvError);
+    const { error } = console;
+    const counts = { failed: 0, logged: 0 };
+    console.error = () => counts.logged++;
+    const stop = new AbortController();
+    const listening = kv.listenQueue(() => assert(++counts.failed < 0), { signal: stop.signal });
+    try {
+      await until("many failures", () => counts.failed > 20);
+    } finally {
+      stop.abort();
+      await listening.finally(() => console.error = error);
+    }
+    assert(counts.logged > 0 && counts.logged < 5, JSON.stringify(counts));
+  },
+  heavy,
+);
 
-Deno.test("a listener without the permission rejects", async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
+onBothTransports("a listener without the permission rejects", async (transport) => {
+  await using kv = await transport.openStore(PATIENT);
   const error = {
     code: "permission_denied",
     message: "",
     retryable: false,
     outcome: "not_applied",
   };
-  await using consumer = await clientOf(kv, {
+  await using consumer = await transport.openClient(kv, {
     intercept: (url, send) =>
       url.includes("atomic_write")
         ? Promise.resolve(Response.json({ error }, { status: 403 }))

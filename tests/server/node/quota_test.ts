@@ -13,6 +13,7 @@ import { openKv } from "@raftkv/denokv";
 import { type EmbeddedKv, RaftKV } from "@raftkv/embed";
 import { planCluster } from "../../../cli/commands/cluster/plan.ts";
 import { fitToMemory, loadNodeConfig } from "../../../server/config/config.ts";
+import { withSockets } from "../../client/denokv/transports.ts";
 import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { until } from "../../support/harness/until.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
@@ -89,11 +90,16 @@ Deno.test("a full store says so on every interface, and serves all that does not
   assertEquals((await socket.ask({ op: "put", key: "a", value: 1 })).error.code, "quota_exceeded");
   using builtIn = await openRemote(kv.node.url);
   using own = await openKv({ endpoints: [kv.node.url] });
-  for (const database of [builtIn, own]) {
+  const assertFull = async (database: Deno.Kv) => {
     await assertRejects(() => database.set(["a"], 1), Error, "memory quota");
     await assertRejects(() => database.atomic().sum(["a"], 1n).commit(), Error, "memory quota");
     await database.delete(["a"]);
-  }
+  };
+  for (const database of [builtIn, own]) await assertFull(database);
+  await withSockets(async (transport) => {
+    await using database = await transport.openKv({ endpoints: [kv.node.url], timeoutMs: 60_000 });
+    await assertFull(database);
+  });
   assertEquals((await send(kv, "/v1/kv/named", named))[0], 200);
   assertEquals((await send(kv, `/v1/leases/${lease}/keepalive`, { method: "POST" }))[0], 200);
   assertEquals((await kv.get("named"))?.version, 1);
