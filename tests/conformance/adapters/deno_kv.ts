@@ -1,0 +1,100 @@
+// Deno KV over HTTP, over a WebSocket and in process, through `@raftkv/denokv`.
+
+import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
+import { type DenoKv, openKv } from "@raftkv/denokv";
+import { RaftKV } from "@raftkv/embed";
+import { MAX } from "../../../client/denokv/refusal.ts";
+import { WINDOW_BYTES } from "../../../server/flow/response_windows.ts";
+import type { Client, Transport } from "../transport.ts";
+import { interceptInProcess, newWire, openNode, remoteOptions } from "./connections.ts";
+import { REASONS } from "./reasons.ts";
+
+const DENO_KV = {
+  limits: { keyBytesMax: MAX.writeKeyBytes, valueBytesMax: MAX.valueBytes },
+  storedKeyOf: (key: string) =>
+    `deno/default/${key.split("/").map((part) => part && `'${part}'`).join("/")}`,
+};
+
+const HTTP_READ = "POST /deno/{database}/snapshot_read";
+const HTTP_WRITE = "POST /deno/{database}/atomic_write";
+
+export const DENO_KV_HTTP: Transport = {
+  ...DENO_KV,
+  name: "Deno KV, HTTP",
+  isInProcess: false,
+  exceptions: { writeOrder: REASONS.remoteDenoKv },
+  pathOf: (call) => ({ routes: [call === "get" ? HTTP_READ : HTTP_WRITE] }),
+  open: remote("HTTP"),
+};
+
+export const DENO_KV_WEBSOCKET: Transport = {
+  ...DENO_KV,
+  name: "Deno KV, WebSocket",
+  isInProcess: false,
+  exceptions: { writeOrder: REASONS.remoteDenoKv, joinsTrace: REASONS.noTraceOnSocket },
+  pathOf(call, valueBytes) {
+    if (call !== "get") {
+      return { routes: [valueBytes > MESSAGE_BYTES_MAX ? HTTP_WRITE : "WebSocket atomicWrite"] };
+    }
+    const first = "WebSocket snapshotRead";
+    return { routes: valueBytes > WINDOW_BYTES ? [first, HTTP_READ] : [first] };
+  },
+  open: remote("WebSocket"),
+};
+
+export const DENO_KV_IN_PROCESS: Transport = {
+  ...DENO_KV,
+  name: "Deno KV, in process",
+  isInProcess: true,
+  exceptions: { separatesTraces: REASONS.notRemote },
+  mayHedge: true,
+  pathOf(call, valueBytes) {
+    if (call !== "get") return { routes: [HTTP_WRITE], usesHono: valueBytes > MESSAGE_BYTES_MAX };
+    const usesHono = valueBytes > WINDOW_BYTES;
+    return { routes: usesHono ? [HTTP_READ, HTTP_READ] : [HTTP_READ], usesHono };
+  },
+  async open(options, owned) {
+    const kv = owned.use(await RaftKV.openKv(options));
+    const wire = newWire();
+    interceptInProcess(kv.node, wire);
+    // Further handles share the node, which would report each event to each of them.
+    const reopen = async () => owned.use(await RaftKV.openKv({ ...options, onEvent() {} }));
+    return { node: kv.node, client: clientOf(kv, reopen), wire };
+  },
+};
+
+function remote(protocol: "HTTP" | "WebSocket"): Transport["open"] {
+  return async (options, owned) => {
+    const node = await openNode(options, owned);
+    const wire = newWire();
+    const connection = remoteOptions(protocol, { node, token: options.token, wire }, owned);
+    const open = async () => owned.use(await openKv(connection));
+    return { node, client: clientOf(await open(), open), wire };
+  };
+}
+
+/** After a large response a handle reads over HTTP for a while, so later reads take a new handle. */
+function clientOf(kv: DenoKv, reopen: () => Promise<DenoKv>): Client {
+  let reader = kv;
+  return {
+    async get(key) {
+      const { value } = await reader.get<string>(key.split("/"));
+      if (value !== null && value.length > MESSAGE_BYTES_MAX) reader = await reopen();
+      return value;
+    },
+    put: (key, value) => withCode(async () => void await kv.set(key.split("/"), value)),
+    delete: (key) => kv.delete(key.split("/")),
+  };
+}
+
+/** Like Deno's own client, this one refuses what is too large with a `TypeError`. */
+function withCode(call: () => Promise<void>): Promise<void> {
+  return call().catch((error) => {
+    if (!(error instanceof TypeError)) throw error;
+    if (error.message.startsWith("Key too large")) Object.assign(error, { code: "invalid_key" });
+    if (error.message.startsWith("Value too large")) {
+      Object.assign(error, { code: "value_too_large" });
+    }
+    throw error;
+  });
+}

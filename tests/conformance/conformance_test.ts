@@ -1,0 +1,25 @@
+// Every check on every transport.
+
+import { caseOf, OWN_NODE_CHECKS, SHARED_NODE_CHECKS } from "./checks.ts";
+import { assertTransportUsed, openStage } from "./stage.ts";
+import { TRANSPORTS } from "./transports.ts";
+
+for (const transport of TRANSPORTS) {
+  for (const check of OWN_NODE_CHECKS) {
+    Deno.test({ ...caseOf(check, transport), fn: () => check.run(transport) });
+  }
+
+  Deno.test(`${transport.name}: one node keeps its guarantees at every size`, async (t) => {
+    await using stage = await openStage(transport);
+    for (const check of SHARED_NODE_CHECKS) {
+      await t.step({
+        ...caseOf(check, transport),
+        async fn() {
+          stage.takeRequests();
+          await check.run(stage);
+          assertTransportUsed(stage);
+        },
+      });
+    }
+  });
+}

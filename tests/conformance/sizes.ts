@@ -1,0 +1,51 @@
+// Sizes of values on both sides of each threshold at which a call takes another path through the code.
+
+import { STEP_WORK, workOfBytes } from "@raftkv/core/internal";
+import { MESSAGE_BYTES_MAX } from "@raftkv/core/api/deno-kv/internal";
+import { UNIT_BYTES } from "../../core/kv/commands/write_cost.ts";
+import { PIECE_BYTES } from "../../server/etcd/protocol/message_type.ts";
+import {
+  PIPELINE_BYTES_MAX,
+  SMALL_COST_MAX,
+  SMALL_REQUEST_BYTES,
+  UNRESERVED_BYTES,
+} from "../../server/flow/limits.ts";
+import { WINDOW_BYTES } from "../../server/flow/response_windows.ts";
+
+const THRESHOLDS: readonly number[] = [
+  // A costly write waits in the node's queue.
+  SMALL_COST_MAX * UNIT_BYTES,
+  // The translation of a message pauses between its steps.
+  STEP_WORK / workOfBytes(1),
+  // A request takes memory from the budget, gRPC and Deno KV queue it, and a direct call is declined.
+  SMALL_REQUEST_BYTES,
+  // Deno KV leaves the WebSocket and the direct path.
+  MESSAGE_BYTES_MAX,
+  // A body needs a reservation.
+  UNRESERVED_BYTES,
+  // etcd's API sends a response in pieces.
+  PIECE_BYTES,
+  // A response needs a window, and Deno KV repeats the read over HTTP.
+  WINDOW_BYTES,
+  // The pending writes of a WebSocket count as costly.
+  PIPELINE_BYTES_MAX,
+];
+
+/** More than a key and the other fields of a request take. */
+export const MARGIN_BYTES = 384;
+
+/** The size of a value that is below every threshold. */
+export const SMALL_BYTES = 16;
+
+/**
+ * The sizes in bytes, ascending: a small one, and one just above each threshold. Each is below the
+ * next threshold, also where base64 inflates it.
+ */
+export const SIZES: readonly number[] = [
+  ...new Set([SMALL_BYTES, ...THRESHOLDS.map((bytes) => bytes + MARGIN_BYTES)]),
+].sort((a, b) => a - b);
+
+/** Returns a value of this size. */
+export function valueOf(sizeBytes: number, letter = "v"): string {
+  return letter.repeat(sizeBytes);
+}
