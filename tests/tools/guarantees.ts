@@ -45,6 +45,10 @@ export const GUARANTEES: Readonly<Record<string, readonly [Evidence, ...Evidence
     ["I56", "a member believes the member list of any node"],
   ],
   "Stale reads": [["I57", "a stale read needs a majority"]],
+  "Transports": [
+    ["test", "a read of Deno KV over a WebSocket or in process is stale"],
+    ["test", "any token may read any range of etcd's API"],
+  ],
   "Retries": [["I22", "a caller gets the kept reply of another"]],
   "With an `Idempotency-Key` of your own, a late retry takes effect again": [
     ["test", "an idempotency key is kept for ever"],

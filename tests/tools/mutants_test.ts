@@ -43,8 +43,12 @@ async function assertTestExists({ file, name }: Extract<Killer, { harness: "test
   }
   const source = await sourceOf(`tests/${file}`);
   const cases = await sourceOf("storage/testing/snapshot_cases.ts");
+  const checks = await sourceOf("tests/conformance/checks.ts");
   const known = name.replace(", anywhere", "");
-  assert(name !== "" && [source, cases].some((text) => text.includes(known)), `${file}: ${name}`);
+  assert(
+    name !== "" && [source, cases, checks].some((text) => text.includes(known)),
+    `${file}: ${name}`,
+  );
 }
 
 Deno.test("every known bug that matters is tried, or excused with a reason", () => {

@@ -25,6 +25,7 @@ import { SLOW_LINKS } from "./families/slow_links.ts";
 import { SLOWNESS } from "./families/slowness.ts";
 import { STORAGE, STORAGE_EXCUSED } from "./families/storage.ts";
 import { TIME } from "./families/time.ts";
+import { TRANSPORTS } from "./families/transports.ts";
 import { WORKLOADS } from "./families/workloads.ts";
 import type { Exempt, Mutant } from "./mutant.ts";
 
@@ -65,6 +66,7 @@ export const FAMILIES: Families = {
   access: { title: "Tokens, roles and the audit", mutants: ACCESS, excused: [] },
   deno_kv: { title: "Atomic writes", mutants: DENO_KV, excused: [] },
   etcd: { title: "The commands of etcd's API", mutants: ETCD, excused: [] },
+  transports: { title: "Single transports", mutants: TRANSPORTS, excused: [] },
   time: { title: "Deadlines, clocks and upgrades", mutants: TIME, excused: [] },
   repair: { title: "Repair", mutants: REPAIR, excused: REPAIR_EXCUSED },
   client: { title: "The client", mutants: CLIENT, excused: CLIENT_EXCUSED },

@@ -1,0 +1,24 @@
+// The table "Transports" of docs/guarantees.md, against the exceptions of the adapters.
+
+import { assertEquals } from "@std/assert";
+import { rowsOf } from "../docs/tables.ts";
+import type { OptionalGuarantee } from "./transport.ts";
+import { TRANSPORTS } from "./transports.ts";
+
+/** The guarantees in the columns after the transport's name. */
+const COLUMNS: readonly OptionalGuarantee[] = ["exactlyOnce", "writeOrder", "joinsTrace"];
+
+Deno.test("the manual's table of transports says no exactly where a check does not apply", async () => {
+  const page = await Deno.readTextFile(new URL("../../docs/guarantees.md", import.meta.url));
+  const section = page.split("\n## ").find((text) => text.startsWith("Transports")) ?? "";
+  assertEquals(
+    rowsOf(section).map(([name, ...cells]) => [
+      name,
+      ...COLUMNS.map((_, at) => /^(?:yes|no)\b/.exec(cells[at] ?? "")?.[0]),
+    ]),
+    TRANSPORTS.map(({ name, exceptions }) => [
+      name,
+      ...COLUMNS.map((guarantee) => guarantee in exceptions ? "no" : "yes"),
+    ]),
+  );
+});
