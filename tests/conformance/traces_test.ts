@@ -1,11 +1,12 @@
 // The checks of trace context on every transport. They share one worker, which is slow to start.
 
 import { fail } from "@std/assert";
+import { heavy } from "../support/heavy.ts";
 import { caseOf, TRACE_CHECKS } from "./checks.ts";
 import type { TraceJob } from "./trace_worker.ts";
 import { TRANSPORTS } from "./transports.ts";
 
-Deno.test("the spans of a node have the right parent on every transport", async (t) => {
+heavy.test("the spans of a node have the right parent on every transport", async (t) => {
   const worker = new Worker(new URL("./trace_worker.ts", import.meta.url), { type: "module" });
   try {
     for (const [transport, each] of TRANSPORTS.entries()) {
