@@ -8,11 +8,14 @@ import type { RunningNode } from "@raftkv/server";
 import type { StoreNode } from "@raftkv/server/internal";
 import { type NodeOptions, TIMEOUT_MS, type Wire } from "../transport.ts";
 
-/** A clock that stands still, so that no dial is slow and no attempt overdue on a busy machine. */
+/**
+ * A clock that stands still, so that no dial is slow and no attempt overdue on a busy machine. Only
+ * timers below a second ring, which include the pauses between retries.
+ */
 const PATIENT_TIMERS: NonNullable<ConnectOptions["timers"]> = {
   nowMs: () => 0,
   after(delayMs, ring) {
-    const timer = delayMs < 500 ? setTimeout(ring, delayMs) : undefined;
+    const timer = delayMs < 1_000 ? setTimeout(ring, delayMs) : undefined;
     return () => clearTimeout(timer);
   },
 };
