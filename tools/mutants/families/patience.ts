@@ -161,7 +161,7 @@ export const PATIENCE: readonly Mutant[] = [
     row: "own 460",
     bug: "a client cuts off the requests at a node that it leaves",
     file: "client/connection/socket_channel.ts",
-    anchor: "former.retire({ isStranded: findsLeader });",
+    anchor: "former.retire({ isStranded });",
     replacement: "former.close();",
     killer: {
       harness: "test",
