@@ -58,7 +58,7 @@ export function createParts(
     mayBeProxy: (endpoint) => endpoints.proxyUrls.includes(endpoint),
     onAnnounced: (endpoint, from) => void discovery.onResponse(endpoint, from),
   });
-  const { direct } = options;
+  const { direct, inOrder } = options;
   const send: SendRequest = typeof direct !== "function"
     ? connections.send
     : async (endpoint, attempt) =>
@@ -70,7 +70,6 @@ export function createParts(
     isLearning,
     mayReach: transport.mayReach,
   });
-  const inOrder = typeof options.inOrder === "function" ? options.inOrder : undefined;
   const context = { ...shared, ...reporter, random, discovery, timeoutMs, token, inOrder };
   return {
     context,

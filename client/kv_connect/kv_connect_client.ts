@@ -41,15 +41,6 @@ export interface DatabaseMetadata {
   readonly endpoints: readonly { readonly url: string }[];
 }
 
-/** The options of a read or a write. */
-interface MessageOptions {
-  /**
-   * Identifies one of several callers that share the client. Each has a queue of its own, so that one
-   * caller's burst does not delay the others.
-   */
-  readonly caller?: object | undefined;
-}
-
 type Limiters = Readonly<Record<"reads" | "writes", Limiter>>;
 
 /** A connection to the databases of a cluster. Its requests reject with a `KvError`. */
@@ -114,10 +105,17 @@ export class KvConnectClient implements AsyncDisposable {
     return this.#read({ ...call, check: isMetadata });
   }
 
-  /** Sends a `SnapshotRead`, and returns the `SnapshotReadOutput`. */
-  read(database: string, message: Uint8Array, options: MessageOptions = {}): Promise<Uint8Array> {
+  /**
+   * Sends a `SnapshotRead`, and returns the `SnapshotReadOutput`. If several callers share the client,
+   * each passes an object as `caller`. It then has its own queue, so that its bursts delay no other.
+   */
+  read(
+    database: string,
+    message: Uint8Array,
+    { caller }: { readonly caller?: object | undefined } = {},
+  ): Promise<Uint8Array> {
     const call = { op: "snapshotRead", fields: { database }, message, prefer: "leader" } as const;
-    return this.#limit("reads", options, async (timeoutMs) => {
+    return this.#limit("reads", caller, async (timeoutMs) => {
       const isSmall = message.length <= MESSAGE_BYTES_MAX &&
         this.timers.nowMs() - this.#largeReadMs >= LARGE_READS_MS;
       const output = await this.#requester.read({ ...call, isSmall, check: isBytes }, {
@@ -134,13 +132,17 @@ export class KvConnectClient implements AsyncDisposable {
     await this.#read({ ...call, check: isBytes });
   }
 
-  /** Sends an `AtomicWrite`, and returns the `AtomicWriteOutput`. */
-  write(database: string, message: Uint8Array, options: MessageOptions = {}): Promise<Uint8Array> {
+  /** Sends an `AtomicWrite`, and returns the `AtomicWriteOutput`. `caller` works as for a read. */
+  write(
+    database: string,
+    message: Uint8Array,
+    { caller }: { readonly caller?: object | undefined } = {},
+  ): Promise<Uint8Array> {
     const call = { op: "atomicWrite", fields: { database }, message, prefer: "leader" } as const;
     const isSmall = message.length <= MESSAGE_BYTES_MAX;
     return this.#limit(
       "writes",
-      options,
+      caller,
       (timeoutMs) => this.#requester.write({ ...call, isSmall, check: isBytes }, { timeoutMs }),
     );
   }
@@ -188,13 +190,17 @@ export class KvConnectClient implements AsyncDisposable {
   }
 
   #read<T>(call: Call<T>): Promise<T> {
-    return this.#limit("reads", {}, (timeoutMs) => this.#requester.read(call, { timeoutMs }));
+    return this.#limit(
+      "reads",
+      undefined,
+      (timeoutMs) => this.#requester.read(call, { timeoutMs }),
+    );
   }
 
   /** Runs work once its caller and the client each have a free slot. */
   #limit<T>(
     kind: keyof Limiters,
-    { caller }: MessageOptions,
+    caller: object | undefined,
     work: (timeoutMs: number) => Promise<T>,
   ): Promise<T> {
     const run = (timeoutMs: number) => this.#limiters[kind].run({ timeoutMs }, work);

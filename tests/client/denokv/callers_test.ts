@@ -8,7 +8,7 @@ heavy.test("a caller's burst succeeds while its first calls wait behind other ca
   await using link = new FakeLink();
   link.delayMs = 900;
   const read = (count: number, caller: object) =>
-    Array.from({ length: count }, () => link.read(10, caller));
+    Array.from({ length: count }, () => link.read(10, { caller }));
   const others = Array.from({ length: 13 }, () => read(64, {})).flat();
   const [timesMs] = await link.network.time.run(
     Promise.all([Promise.all(read(100, {})), Promise.all(others)]),
@@ -21,7 +21,7 @@ Deno.test("in an outage, a caller's burst fails within one timeout", async () =>
   const { time } = link.network;
   link.delayMs = 60_000;
   const caller = {};
-  const burst = Array.from({ length: 200 }, () => link.read(10, caller));
+  const burst = Array.from({ length: 200 }, () => link.read(10, { caller }));
   await time.run(
     Promise.any(burst).then(() => Promise.reject(new Error("A read succeeded")), () => {}),
   );

@@ -28,7 +28,7 @@ export class FakeLink implements AsyncDisposable {
   }
 
   /** Sends a read with a request of this size, and returns the virtual time that it took. */
-  async read(bytes = 10, caller?: object): Promise<number> {
+  async read(bytes = 10, { caller }: { caller?: object } = {}): Promise<number> {
     const startMs = this.network.time.nowMs();
     await this.#client.read("default", new Uint8Array(bytes), { caller });
     return this.network.time.nowMs() - startMs;
