@@ -61,6 +61,6 @@ export function caseOf(
   transport: Transport,
 ): { readonly name: string; readonly ignore: boolean } {
   const reason = guarantee && transport.exceptions[guarantee];
-  const skipped = reason === undefined ? "" : ` (does not apply: ${reason})`;
+  const skipped = reason === undefined ? "" : ` (skipped: ${reason})`;
   return { name: `${transport.name}: ${name}${skipped}`, ignore: reason !== undefined };
 }
