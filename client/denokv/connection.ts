@@ -98,7 +98,10 @@ export class Connection {
   async #send(write: AtomicWrite): Promise<AtomicWriteOutput> {
     this.#closed.signal.throwIfAborted();
     const message = ATOMIC_WRITE.encode(write);
-    const response = this.#client.write(this.#name, message, { caller: this.#caller });
+    const response = this.#client.write(this.#name, message, {
+      caller: this.#caller,
+      decoded: write,
+    });
     return ATOMIC_WRITE_OUTPUT.decode(await withTypeErrors(response));
   }
 

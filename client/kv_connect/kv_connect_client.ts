@@ -132,18 +132,22 @@ export class KvConnectClient implements AsyncDisposable {
     await this.#read({ ...call, check: isBytes });
   }
 
-  /** Sends an `AtomicWrite`, and returns the `AtomicWriteOutput`. `caller` works as for a read. */
+  /**
+   * Sends an `AtomicWrite`, and returns the `AtomicWriteOutput`. `caller` works as for a read. Only the
+   * client of an embedded store needs `decoded`, which is the write before its encoding.
+   */
   write(
     database: string,
     message: Uint8Array,
-    { caller }: { readonly caller?: object | undefined } = {},
+    { caller, decoded }: { readonly caller?: object | undefined; readonly decoded?: unknown } = {},
   ): Promise<Uint8Array> {
     const call = { op: "atomicWrite", fields: { database }, message, prefer: "leader" } as const;
     const isSmall = message.length <= MESSAGE_BYTES_MAX;
     return this.#limit(
       "writes",
       caller,
-      (timeoutMs) => this.#requester.write({ ...call, isSmall, check: isBytes }, { timeoutMs }),
+      (timeoutMs) =>
+        this.#requester.write({ ...call, decoded, isSmall, check: isBytes }, { timeoutMs }),
     );
   }
 

@@ -2,7 +2,7 @@
 
 import { bytesOf } from "@raftkv/client/bulk/internal";
 import type { InOrder } from "@raftkv/client/direct/internal";
-import { ATOMIC_WRITE, MUTATION_TYPE } from "@raftkv/core/kv-connect";
+import { type AtomicWrite, MUTATION_TYPE } from "@raftkv/core/kv-connect";
 
 /** The keys from `start` up to, but without, `end`. */
 export interface KeyRange {
@@ -23,16 +23,16 @@ const AFTER_BYTES = "\u0100";
 export const ALL_KEYS: KeyRange = { start: "", end: AFTER_BYTES };
 
 /** Returns the footprint of a write. That of a malformed one, which the node refuses, may be incomplete. */
-export function footprintOf({ op, fields, message }: Parameters<InOrder>[0]): Footprint {
+export function footprintOf({ op, fields, decoded }: Parameters<InOrder>[0]): Footprint {
   const footprint: Footprint = { keys: new Set(), ranges: [] };
-  if (op === "atomicWrite") addAtomicWrite(footprint, message!);
+  if (op === "atomicWrite") addAtomicWrite(footprint, decoded as AtomicWrite);
   else if (op === "txn") addTxn(footprint, fields);
   else if (op === "deleteRange" || "key" in fields) addSelection(footprint, fields);
   return footprint;
 }
 
-function addAtomicWrite({ keys, ranges }: Footprint, message: Uint8Array): void {
-  const { checks = [], mutations = [] } = ATOMIC_WRITE.decode(message);
+function addAtomicWrite({ keys, ranges }: Footprint, write: AtomicWrite): void {
+  const { checks = [], mutations = [] } = write;
   for (const { key = "" } of checks) keys.add(key);
   for (const { key = "", mutationType } of mutations) {
     // The last part of a versionstamped key is not known yet. This key below the same prefix stands for it.

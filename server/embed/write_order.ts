@@ -18,7 +18,7 @@ export const RANGES_MAX = 256;
 
 /** Returns the option `inOrder` for one client. */
 export function writeOrder({ whenProposed, afterMicrotasks }: OwnWrites): InOrder {
-  const pending = new PendingFootprints();
+  let pending = new PendingFootprints();
   let drained: Promise<void> | null = null;
   const untilDrained = () =>
     drained ??= new Promise((resolve) =>
@@ -29,6 +29,8 @@ export function writeOrder({ whenProposed, afterMicrotasks }: OwnWrites): InOrde
     );
   return async (write, scope, send) => {
     const { promise: taken, resolve: onTaken } = Promise.withResolvers<void>();
+    // Long-lived maps would keep their deleted values until a full garbage collection (see `PendingMap`).
+    if (pending.isEmpty) pending = new PendingFootprints();
     const earlier = pending.add(footprintOf(write), taken);
     let cancel = () => {};
     try {
@@ -68,6 +70,10 @@ class PendingFootprints {
   readonly #ranges = new Map<KeyRange, Promise<unknown>>();
   /** The ranges of all pending writes, including those that a later range has absorbed. */
   #rangeCount = 0;
+
+  get isEmpty(): boolean {
+    return this.#keys.size === 0 && this.#ranges.size === 0;
+  }
 
   /** Adds a write that is pending until `taken` resolves. Returns the promises that it must wait for. */
   add({ keys, ranges }: Footprint, taken: Promise<void>): Promise<unknown>[] {

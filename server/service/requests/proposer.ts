@@ -54,7 +54,7 @@ interface EncodedProposal extends ReplicaRequest<CommandResult> {
 export class Proposer {
   readonly #options: ProposerOptions;
   /** The callbacks of `whenProposed`, by idempotency key. */
-  readonly #listeners = new Map<string, () => void>();
+  #listeners = new Map<string, () => void>();
 
   constructor(options: ProposerOptions) {
     this.#options = options;
@@ -129,7 +129,11 @@ export class Proposer {
   #onProposed(command: Command): void {
     const key = this.#listeners.size === 0 ? undefined : requestKeyOf(command);
     if (key === undefined || !("session" in key)) return;
-    this.#listeners.get(`${key.session}/${key.sequence}`)?.();
+    const name = `${key.session}/${key.sequence}`;
+    this.#listeners.get(name)?.();
+    this.#listeners.delete(name);
+    // A long-lived map would keep its deleted values until a full garbage collection (see `PendingMap`).
+    if (this.#listeners.size === 0) this.#listeners = new Map();
   }
 
   #encode(proposal: Proposal): EncodedProposal {
