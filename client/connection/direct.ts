@@ -44,34 +44,48 @@ export type DirectChannel = (
   client: { readonly token: AccessToken; readonly timers: Timers },
 ) => Promise<AttemptResult | null> | null;
 
-/**
- * The option `inOrder` of a client. It gets each write when the write starts, and calls `send` once the
- * write may go to the node or its time is over. `send` reports the idempotency key before it uses it.
- */
-export type InOrder = <T>(
-  write: OperationRequest,
-  scope: RequestScope,
-  send: (onKey: (idempotencyKey: string) => void) => Promise<T>,
-) => Promise<T>;
+/** A write that has just started. */
+export interface OrderedWrite<T> {
+  readonly call: OperationRequest;
+  readonly scope: RequestScope;
+  /** Its approximate length in characters. */
+  readonly length: number;
+  /** Whether it will wait for a watch or a session, so that later writes may take sequence numbers first. */
+  readonly isDelayed: boolean;
+  /** Sends it, with retries. */
+  readonly send: (onAttempt?: OperationRequest["onAttempt"]) => Promise<T>;
+}
+
+/** The option `inOrder` of a client. It calls `send` once the write may go on, or its time is over. */
+export type InOrder = <T>(write: OrderedWrite<T>) => Promise<T>;
 
 /** Returns the option `direct` of a client. */
 export function directChannel(send: SendDirect): DirectChannel {
   return (attempt, { token, timers }) => {
     const { operation, signal, store = {} } = attempt;
+    const turn = operation.onAttempt?.(operation.fields.idempotencyKey as string);
     if (!isMessage(operation) || attempt.request === "admin" || signal.aborted) return null;
-    const sentMs = timers.nowMs();
     return new Promise((resolve, reject) => {
-      signal.addEventListener("abort", () => resolve(noResponse(silence(timers.nowMs() - sentMs))));
-      const { fields, body } = partsOf(attempt);
-      send({ op: operation.op, fields, body, token: token.current, store }).then((response) => {
-        if (response === null) return resolve(null);
-        const { content, from } = response;
-        resolve(
-          typeof content === "string"
-            ? messageSuccessOf(operation, { body: parseJson(content), from })
-            : { kind: "failure", failure: { ...content, kind: "responded" }, from },
-        );
-      }).catch(reject);
+      let sentMs: number | undefined;
+      // A connection reports an aborted attempt as not sent.
+      const onAbort = () =>
+        resolve(sentMs === undefined ? null : noResponse(silence(timers.nowMs() - sentMs)));
+      signal.addEventListener("abort", onAbort);
+      const begin = () => {
+        sentMs = timers.nowMs();
+        const { fields, body } = partsOf(attempt);
+        send({ op: operation.op, fields, body, token: token.current, store }).then((response) => {
+          if (response === null) return resolve(null);
+          const { content, from } = response;
+          resolve(
+            typeof content === "string"
+              ? messageSuccessOf(operation, { body: parseJson(content), from })
+              : { kind: "failure", failure: { ...content, kind: "responded" }, from },
+          );
+        }).catch(reject);
+      };
+      if (turn) turn.then(() => signal.aborted || begin()).catch(reject);
+      else begin();
     });
   };
 }

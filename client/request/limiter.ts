@@ -62,10 +62,10 @@ export class Limiter {
   async run<T>(wait: WaitOptions, work: (timeoutMs: number) => Promise<T>): Promise<T> {
     const { timers, slots, holdMsMax = Infinity } = this.#options;
     let { timeoutMs } = wait;
-    const isFree = this.#running < slots;
-    if (isFree) this.#running++;
-    if (!isFree || this.#starting > 0) {
-      timeoutMs = await (isFree ? this.#start(timeoutMs) : this.#waitForSlot(wait));
+    const isFull = this.#running >= slots;
+    if (!isFull) this.#running++;
+    if (isFull || this.#starting > 0) {
+      timeoutMs = await (isFull ? this.#waitForSlot(wait) : this.#start(timeoutMs));
       this.#starting--;
     }
     let hasSlot = true;

@@ -45,6 +45,11 @@ export class WriteSession {
   #opening: Promise<void> | null = null;
   readonly #waiters: Waiter[] = [];
 
+  /** Whether a session is open. Writes then get their numbers in the order in which they ask. */
+  get isOpen(): boolean {
+    return !!this.#current;
+  }
+
   /**
    * Waits for a sequence number, and opens a session first if there is none. Concurrent writes
    * share one opening; if it fails for the write that started it, the next one tries within its own
@@ -62,13 +67,13 @@ export class WriteSession {
   ): Promise<SessionSequence | null> {
     while (scope.remainingMs > 0) {
       const session = this.#current;
-      if (session === null) {
+      if (!session) {
         await this.#open(scope, open);
       } else if (this.#waiters.length === 0 && hasRoom(session, length)) {
         return this.#sequenceOf(session, length);
       } else {
         const sequence = await this.#waitForSequence(scope, length);
-        if (sequence !== null) return sequence;
+        if (sequence) return sequence;
       }
     }
     return null;
@@ -83,12 +88,12 @@ export class WriteSession {
 
   /** Makes the next write open a new session. Pending writes stay in theirs. */
   leave(): void {
-    if (this.#current !== null) this.forget(this.#current.id);
+    if (this.#current) this.forget(this.#current.id);
   }
 
   async #open(scope: RequestScope, open: () => Promise<string>): Promise<void> {
     const underWay = this.#opening;
-    if (underWay !== null) {
+    if (underWay) {
       await scope.waitFor(underWay, scope.remainingMs);
       return;
     }
@@ -122,7 +127,7 @@ export class WriteSession {
             if (index >= 0) this.#waiters.splice(index, 1);
             resolve();
             // Shorter writes after this one may fit now.
-            if (this.#current !== null) this.#admit(this.#current);
+            if (this.#current) this.#admit(this.#current);
           }, { once: true });
         }));
     } catch (error) {
@@ -149,7 +154,7 @@ export class WriteSession {
   }
 
   #admit(session: OpenSession): void {
-    for (let [first] = this.#waiters; first !== undefined; [first] = this.#waiters) {
+    for (let [first] = this.#waiters; first; [first] = this.#waiters) {
       if (!hasRoom(session, first.length)) return;
       this.#waiters.shift();
       first.admit(this.#sequenceOf(session, first.length));

@@ -119,12 +119,11 @@ export function messageText(part: unknown): string {
 
 /** Copies fields, so that later changes by the program do not affect the request. */
 export function copied(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
-  return Object.fromEntries(
-    Object.entries(fields).map(([name, field]) => [
-      name,
-      typeof field === "object" ? new RawValue(fieldText(name, field)) : field,
-    ]),
-  );
+  const copy = { ...fields };
+  for (const name of Object.keys(copy)) {
+    if (typeof copy[name] === "object") copy[name] = new RawValue(fieldText(name, copy[name]));
+  }
+  return copy;
 }
 
 function fieldText(name: string, field: unknown): string {

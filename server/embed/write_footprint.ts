@@ -1,8 +1,11 @@
-// Finds the keys and ranges that a write of the native API or of Deno KV changes, compares or reads.
+// Finds the keys and ranges that a write of the native API or of Deno KV changes, compares or reads, and
+// tells whether it is small.
 
 import { bytesOf } from "@raftkv/client/bulk/internal";
-import type { InOrder } from "@raftkv/client/direct/internal";
+import type { OrderedWrite } from "@raftkv/client/direct/internal";
 import { type AtomicWrite, MUTATION_TYPE } from "@raftkv/core/kv-connect";
+
+type Call = OrderedWrite<unknown>["call"];
 
 /** The keys from `start` up to, but without, `end`. */
 export interface KeyRange {
@@ -22,8 +25,21 @@ const AFTER_BYTES = "\u0100";
 /** The range of all keys. */
 export const ALL_KEYS: KeyRange = { start: "", end: AFTER_BYTES };
 
+/** The limits of a small write, which keep its cost within the write queue's `SMALL_COST_MAX`. */
+const SMALL_LENGTH_MAX = 1_024;
+const SMALL_KEYS_MAX = 2;
+
+/** Whether a node is likely to propose a write of this length at once, even during an import. */
+export function isSmall({ op, fields, decoded }: Call, length: number): boolean {
+  if (length > SMALL_LENGTH_MAX) return false;
+  if (op !== "atomicWrite") return "key" in fields;
+  const { checks = [], mutations = [] } = decoded as AtomicWrite;
+  return Math.max(checks.length, mutations.length) <= SMALL_KEYS_MAX &&
+    mutations.every(({ mutationType }) => mutationType !== MUTATION_TYPE.deletePrefix);
+}
+
 /** Returns the footprint of a write. That of a malformed one, which the node refuses, may be incomplete. */
-export function footprintOf({ op, fields, decoded }: Parameters<InOrder>[0]): Footprint {
+export function footprintOf({ op, fields, decoded }: Call): Footprint {
   const footprint: Footprint = { keys: new Set(), ranges: [] };
   if (op === "atomicWrite") addAtomicWrite(footprint, decoded as AtomicWrite);
   else if (op === "txn") addTxn(footprint, fields);

@@ -45,8 +45,6 @@ export interface DirectResponse {
 export interface OwnWrites {
   /** Calls back when the replica takes a write of a session. Returns a function that removes the callback. */
   readonly whenProposed: (idempotencyKey: string, callback: () => void) => () => void;
-  /** Calls back once all microtasks have run. */
-  readonly afterMicrotasks: (callback: () => void) => void;
 }
 
 /** Dependencies of the calls. */

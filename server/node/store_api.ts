@@ -64,7 +64,6 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
     sendDirect: (request) => direct.send(request),
     ownWrites: {
       whenProposed: (idempotencyKey, callback) => service.whenProposed(idempotencyKey, callback),
-      afterMicrotasks: (callback) => service.host.scheduler.loop.afterMicrotasks(callback),
     },
     acceptClient: (socket, request) => sockets.accept(socket, callerOf(service, request)),
     serveGrpc: lazyGrpcHandler(etcd),

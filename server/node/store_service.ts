@@ -115,9 +115,9 @@ export class ReplicatedStore extends NodeService<CommandResult> implements Store
     this.#proposer.propose(command, options, callbacks);
   }
 
-  /** Works as {@linkcode Proposer.whenProposed}. */
+  /** Calls back when the replica takes a write of a session. Returns a function that removes the callback. */
   whenProposed(idempotencyKey: string, callback: () => void): () => void {
-    return this.#proposer.whenProposed(idempotencyKey, callback);
+    return this.#proposer.listeners.add(idempotencyKey, callback);
   }
 
   readThen(

@@ -9,7 +9,6 @@ import {
   type Command,
   type CommandResult,
   type KvStateMachine,
-  requestKeyOf,
   requiredStateVersion,
 } from "@raftkv/core/kv";
 import type { Guard } from "../../auth/guard.ts";
@@ -21,6 +20,7 @@ import type { ReplicaRequest, ReplicaRequests } from "./replica_requests.ts";
 import { writeSpans } from "../response_info.ts";
 import { PROPOSED_COST_MAX } from "../../flow/limits.ts";
 import { ownerOf, type QueuedWrite, type WriteQueue } from "../../flow/mod.ts";
+import { ProposalListeners } from "./proposal_listeners.ts";
 import type { Renewals } from "./renewals.ts";
 
 /** The parts of a node that a command passes. */
@@ -52,23 +52,12 @@ interface EncodedProposal extends ReplicaRequest<CommandResult> {
 
 /** Proposes the commands of one node's clients. */
 export class Proposer {
+  /** The listeners of the node's own program. */
+  readonly listeners = new ProposalListeners();
   readonly #options: ProposerOptions;
-  /** The callbacks of `whenProposed`, by idempotency key. */
-  #listeners = new Map<string, () => void>();
 
   constructor(options: ProposerOptions) {
     this.#options = options;
-  }
-
-  /**
-   * Calls back when the replica takes the write with the key `SESSION/SEQUENCE`. A write that begins after
-   * that follows it in the log, unless the first is retried.
-   *
-   * @returns A function that removes the callback. The caller must call it in any case.
-   */
-  whenProposed(idempotencyKey: string, callback: () => void): () => void {
-    this.#listeners.set(idempotencyKey, callback);
-    return () => void this.#listeners.delete(idempotencyKey);
   }
 
   /** Proposes a command now or later, and calls back with its result. */
@@ -123,17 +112,7 @@ export class Proposer {
     if (onEnd === null) return queue.add(this.#queued(encoded, { options, cost }));
     const { resolve, reject } = followedBy(encoded, onEnd);
     requests.send(options, { inputOf: encoded.inputOf, resolve, reject });
-    this.#onProposed(command);
-  }
-
-  #onProposed(command: Command): void {
-    const key = this.#listeners.size === 0 ? undefined : requestKeyOf(command);
-    if (key === undefined || !("session" in key)) return;
-    const name = `${key.session}/${key.sequence}`;
-    this.#listeners.get(name)?.();
-    this.#listeners.delete(name);
-    // A long-lived map would keep its deleted values until a full garbage collection (see `PendingMap`).
-    if (this.#listeners.size === 0) this.#listeners = new Map();
+    this.listeners.onProposed(command);
   }
 
   #encode(proposal: Proposal): EncodedProposal {
@@ -197,7 +176,7 @@ export class Proposer {
           onEnd();
         },
       });
-      this.#onProposed(command);
+      this.listeners.onProposed(command);
     };
     const connection = options.client ?? options.connection;
     const owner = ownerOf(options.caller ?? ANONYMOUS);

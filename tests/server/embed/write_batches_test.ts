@@ -1,7 +1,8 @@
 // Writes that are started together on an embedded store, compared with the same writes on Deno's own
 // database, which applies them in the order in which they were started.
 
-import { assertEquals } from "@std/assert";
+import { setImmediate } from "node:timers";
+import { assertEquals, assertRejects } from "@std/assert";
 import fc from "fast-check";
 import * as z from "zod";
 import { type Kv, put, remove, removeAll, when } from "@raftkv/client";
@@ -130,6 +131,28 @@ Deno.test("a burst beyond the client's 64 slots keeps its order", async () => {
   );
   const versionstamps = results.map(({ versionstamp }) => versionstamp);
   assertEquals(versionstamps, versionstamps.toSorted());
+});
+
+Deno.test("a small write that is aborted while it waits for its turn is never sent", async () => {
+  await using kv = await RaftKV.open(PATIENT);
+  await kv.put("key", "first");
+  const api = Reflect.get(kv.node, "api") as { sendDirect(request: unknown): Promise<unknown> };
+  const { sendDirect } = api;
+  const [arrived, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  api.sendDirect = (request) => {
+    arrived.resolve();
+    return released.promise.then(() => sendDirect(request));
+  };
+  const caller = new AbortController();
+  const held = kv.put("key", "held");
+  const aborted = kv.put("key", "aborted", { signal: caller.signal });
+  await arrived.promise;
+  await new Promise((resolve) => setImmediate(resolve));
+  caller.abort(new Error("Enough"));
+  await assertRejects(() => aborted, Error, "Enough");
+  released.resolve();
+  await Promise.all([held, kv.put("other", 1)]);
+  assertEquals((await kv.get("key"))?.value, "held");
 });
 
 Deno.test("a delete does not overtake a set that reads a Blob", async () => {

@@ -1,12 +1,21 @@
 // Which writes of an embedded store wait for which. The node is a fake, and all times are virtual.
 
-import { setImmediate } from "node:timers";
 import { assertEquals, assertRejects } from "@std/assert";
 import { put, remove, removeAll, when, whenCount } from "@raftkv/client";
 import { RequestScope } from "../../../client/time/request_scope.ts";
 import type { OperationRequest } from "../../../client/wire/operation.ts";
-import { RANGES_MAX, writeOrder } from "../../../server/embed/write_order.ts";
+import { RANGES_MAX } from "../../../server/embed/pending_footprints.ts";
+import { writeOrder } from "../../../server/embed/write_order.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
+
+interface StartOptions {
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
+  readonly length?: number;
+  readonly isDelayed?: boolean;
+}
+
+const SMALL = { length: 10 };
 
 /** One handle, whose node takes and answers a write only when the test says so. */
 class FakeHandle {
@@ -18,20 +27,23 @@ class FakeHandle {
       this.listeners.set(name, callback);
       return () => void this.listeners.delete(name);
     },
-    afterMicrotasks: (callback) => void setImmediate(callback),
   });
 
-  /** Starts a write. Its name serves as its idempotency key. */
-  start(
-    name: string,
-    write: OperationRequest,
-    { timeoutMs = Infinity, signal }: { timeoutMs?: number; signal?: AbortSignal } = {},
-  ): Promise<void> {
+  /** Starts a write, which is large unless it has a length. Its name serves as its idempotency key. */
+  start(name: string, call: OperationRequest, options: StartOptions = {}): Promise<void> {
+    const { timeoutMs = Infinity, signal, length = 100_000, isDelayed = false } = options;
     const scope = new RequestScope(this.time, timeoutMs, [signal]);
-    return this.#inOrder(write, scope, (onKey) => {
-      if (scope.remainingMs <= 0) return Promise.reject(new Error("No time is left"));
-      onKey(name);
-      return this.#sent.getOrInsert(name, Promise.withResolvers<void>()).promise;
+    return this.#inOrder({
+      call,
+      scope,
+      length,
+      isDelayed,
+      send: async (onAttempt) => {
+        if (scope.remainingMs <= 0) throw new Error("No time is left");
+        const turn = onAttempt?.(name);
+        if (turn) await scope.waitFor(turn, Infinity);
+        await this.#sent.getOrInsert(name, Promise.withResolvers<void>()).promise;
+      },
     });
   }
 
@@ -73,6 +85,39 @@ Deno.test("a write waits until an earlier one of its key is proposed, but not fo
   assertEquals(await handle.sent(), ["first", "unrelated", "second"]);
   handle.propose("second");
   assertEquals((await handle.sent()).at(-1), "third");
+});
+
+Deno.test("small writes go one after another, and an aborted one lets none overtake", async () => {
+  const handle = new FakeHandle();
+  const caller = new AbortController();
+  void handle.start("first", putOf("a"), SMALL);
+  const aborted = handle.start("aborted", putOf("a"), { ...SMALL, signal: caller.signal });
+  void handle.start("small", putOf("a"), SMALL);
+  void handle.start("large", putOf("a"));
+  caller.abort(new Error("Enough"));
+  await assertRejects(() => aborted, Error, "Enough");
+  assertEquals(await handle.sent(), ["first"]);
+  handle.propose("first");
+  assertEquals(await handle.sent(), ["first", "small"]);
+  handle.propose("small");
+  assertEquals(await handle.sent(), ["first", "small", "large"]);
+});
+
+Deno.test("a large, costly or delayed write holds up only the small writes that overlap it", async () => {
+  const slowWrites = [
+    [putOf("a"), {}],
+    [deleteOf({ prefix: "a" }), SMALL],
+    [putOf("a"), { ...SMALL, isDelayed: true }],
+  ] as const;
+  for (const [write, options] of slowWrites) {
+    const handle = new FakeHandle();
+    void handle.start("slow", write, options);
+    void handle.start("same key", putOf("a"), SMALL);
+    void handle.start("other key", putOf("b"), SMALL);
+    assertEquals(await handle.sent(), ["slow", "other key"]);
+    handle.propose("slow");
+    assertEquals(await handle.sent(), ["slow", "other key", "same key"]);
+  }
 });
 
 Deno.test("two writes wait for each other exactly if their keys or ranges overlap", async () => {

@@ -1,0 +1,23 @@
+import { assertEquals } from "@std/assert";
+import type { Command } from "@raftkv/core/kv";
+import { ProposalListeners } from "../../../server/service/requests/proposal_listeners.ts";
+
+const commandOf = (session: number, sequence: number): Command => ({
+  kind: "commit",
+  operations: [],
+  once: { session, sequence },
+});
+
+Deno.test("a proposal calls only the listener of its own session and sequence, and only once", () => {
+  const listeners = new ProposalListeners();
+  const called: string[] = [];
+  const [, remove] = ["7/1", "7/2"].map((key) => listeners.add(key, () => called.push(key)));
+  remove!();
+  // These have the same place in the table as 7/1, or a listener that was removed.
+  for (const other of [commandOf(7 + 2 ** 12, 1), commandOf(7, 1 + 2 ** 18), commandOf(7, 2)]) {
+    listeners.onProposed(other);
+  }
+  assertEquals(called, []);
+  for (let count = 0; count < 2; count++) listeners.onProposed(commandOf(7, 1));
+  assertEquals(called, ["7/1"]);
+});
