@@ -5,9 +5,13 @@ import { setImmediate } from "node:timers";
 import { assertEquals, assertRejects } from "@std/assert";
 import fc from "fast-check";
 import * as z from "zod";
-import { type Kv, put, remove, removeAll, when } from "@raftkv/client";
+import { connect, type Kv, put, remove, removeAll, when } from "@raftkv/client";
 import type { DenoKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
+import type { StoreNode } from "@raftkv/server/internal";
+import { systemTimers } from "../../../client/time/timers.ts";
+import { ownTransport } from "../../../server/embed/own_transport.ts";
+import type { Wording } from "../../../server/embed/wording.ts";
 import { heavy } from "../../support/heavy.ts";
 
 const PATIENT = { timeoutMs: 600_000 };
@@ -131,6 +135,24 @@ Deno.test("a burst beyond the client's 64 slots keeps its order", async () => {
   );
   const versionstamps = results.map(({ versionstamp }) => versionstamp);
   assertEquals(versionstamps, versionstamps.toSorted());
+});
+
+Deno.test("a burst keeps its order, and ends, if the session goes stale in its middle", async () => {
+  await using store = await RaftKV.open(PATIENT);
+  let skippedMs = 0;
+  await using kv = connect({
+    endpoints: [store.node.url],
+    discover: false,
+    timeoutMs: 60_000,
+    timers: { ...systemTimers, dateMs: () => Date.now() + skippedMs },
+    ...ownTransport(store.node as StoreNode, {} as Wording),
+  });
+  await kv.put("key", "first");
+  const writes = Array.from({ length: 200 }, (_, at) => kv.put("key", at));
+  skippedMs = HOUR_MS;
+  writes.push(kv.put("key", "last"));
+  const revisions = (await Promise.all(writes)).map(({ revision }) => revision);
+  assertEquals(revisions, revisions.toSorted((a, b) => a - b));
 });
 
 Deno.test("a small write that is aborted while it waits for its turn is never sent", async () => {
