@@ -62,6 +62,27 @@ export function pathOfTuple(tuple: string): string | null {
 /** Returns the tuple of a path with at least one part, or null if the path has another form. */
 export function tupleOfPath(path: string): string | null {
   if (PLAIN_STRINGS.test(path)) return `\x02${path.slice(2, -1).replaceAll("'/'", "\0\x02")}\0`;
+  return commonTupleOf(path) ?? anyTupleOf(path);
+}
+
+/** Translates a valid path of plain strings and numbers. Returns null for all others. */
+function commonTupleOf(path: string): string | null {
+  let tuple = "";
+  COMMON_PART.lastIndex = 0;
+  do {
+    const [text, string, hex = "", number] = COMMON_PART.exec(path) ?? [];
+    if (text === undefined) return null;
+    const part = string === undefined
+      ? fromHex(hex).padEnd(DOUBLE_PART_BYTES, "\0")
+      : `\x02${string}\0`;
+    if (string === undefined && `${decodePart(part)}` !== number) return null;
+    tuple += part;
+  } while (COMMON_PART.lastIndex < path.length);
+  return tuple;
+}
+
+/** Translates any path, and validates it by translating the result back. */
+function anyTupleOf(path: string): string | null {
   let tuple = "";
   for (const [, string, bytes, number, flag] of path.matchAll(PART)) {
     if (string !== undefined) {
@@ -93,4 +114,6 @@ function textOfPart(part: string): string | null {
 const ROOT = "deno/";
 const PLAIN = /^[)-~]*$/;
 const PLAIN_STRINGS = /^(?:\/'[)-.0-~]*')+$/;
+/** A string without escapes, or a number whose bytes have no trailing zero. */
+const COMMON_PART = /\/(?:'([)-~]*)'|(21(?:[\da-f]{2}){1,8})(?<!00)\(([^)]*)\))/y;
 const PART = /\/(?:'([^']*)'|\$((?:[\da-f]{2})*)|((?:[\da-f]{2})+)\([^)]*\)|(true|false))/gy;
