@@ -4,7 +4,14 @@ import type { KvEntry, ReadRange } from "@raftkv/core/kv-connect";
 import { isRangeTooLarge } from "./connection.ts";
 import type { Database } from "./database.ts";
 import type { KvCursorIterator, KvListOptions } from "./deno_kv.ts";
-import { encodeCursor, parseSelector, rangeOf, restOf, type Selector } from "./key_range.ts";
+import {
+  encodeCursor,
+  type KeyRange,
+  parseSelector,
+  rangeOf,
+  restOf,
+  type Selector,
+} from "./key_range.ts";
 import { QUEUE_RANGE, spansQueue } from "./queue/layout.ts";
 import { MAX, refusal } from "./refusal.ts";
 import { passFor } from "./runtime.ts";
@@ -26,7 +33,8 @@ export class ListIterator<Item> implements KvCursorIterator<Item> {
   readonly #resume: () => AsyncGenerator<Item, undefined>;
   #items: AsyncGenerator<Item, undefined>;
   #count = 0;
-  #cursor: string | undefined;
+  /** The cursor, or the last key. Few programs read the cursor of each entry, so it is encoded on demand. */
+  #position: string | { readonly range: KeyRange; readonly key: string } | undefined;
   #batchSize: number;
 
   constructor(database: Database, request: ListRequest<Item>) {
@@ -35,15 +43,21 @@ export class ListIterator<Item> implements KvCursorIterator<Item> {
     if (limit !== undefined) checkCount("Limit", limit);
     this.#batchSize = batchSize ?? Math.min(limit ?? BATCH_SIZE_DEFAULT, BATCH_SIZE_DERIVED_MAX);
     checkCount("batchSize", this.#batchSize);
-    this.#cursor = cursor || undefined;
+    this.#position = cursor || undefined;
     const copy = { ...request, options: { ...options }, selector: parseSelector(selector) };
     this.#resume = () => this.#read(database, copy);
     this.#items = this.#resume();
   }
 
   get cursor(): string {
-    if (this.#cursor === undefined) throw new Error("Cannot get cursor before first iteration");
-    return this.#cursor;
+    const cursor = this.#cursor;
+    if (cursor === undefined) throw new Error("Cannot get cursor before first iteration");
+    return cursor;
+  }
+
+  get #cursor(): string | undefined {
+    const position = this.#position;
+    return typeof position === "object" ? encodeCursor(position.range, position.key) : position;
   }
 
   async next(): Promise<IteratorResult<Item, undefined>> {
@@ -74,7 +88,7 @@ export class ListIterator<Item> implements KvCursorIterator<Item> {
       const batch = await this.#readBatch(database, { ...bounds, reverse, keysOnly });
       const queueAt = batch.findIndex(isHidden);
       for (const entry of queueAt < 0 ? batch : batch.slice(0, queueAt)) {
-        this.#cursor = encodeCursor(range, entry.key ?? "");
+        this.#position = { range, key: entry.key ?? "" };
         yield itemOf(entry);
         if (++this.#count === limit) return;
       }
@@ -86,7 +100,7 @@ export class ListIterator<Item> implements KvCursorIterator<Item> {
       } else if (batch.length < this.#batchSize) break;
       else bounds = restOf(range, { cursor: this.#cursor, reverse });
     }
-    this.#cursor = "";
+    this.#position = "";
   }
 
   /** Reads a batch, and makes batches smaller while their values do not fit into a response. */
