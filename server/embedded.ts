@@ -6,5 +6,5 @@
  */
 
 export { activeTraceHeaders } from "./monitor/route_monitor.ts";
-export type { OwnWrites } from "./node/direct_calls.ts";
+export { type OwnWrites, SHORT_RESPONSE_LENGTH_MAX } from "./node/direct_calls.ts";
 export { startEmbeddedNode, type StoreNode } from "./node/start_node.ts";

@@ -3,7 +3,11 @@
 import type { Fetch } from "@raftkv/client";
 import { type DirectChannel, directChannel, type InOrder } from "@raftkv/client/direct/internal";
 import { type FailureBody, FAILURES } from "@raftkv/core/api";
-import { activeTraceHeaders, type StoreNode } from "@raftkv/server/embedded/internal";
+import {
+  activeTraceHeaders,
+  SHORT_RESPONSE_LENGTH_MAX,
+  type StoreNode,
+} from "@raftkv/server/embedded/internal";
 import type { Wording } from "./wording.ts";
 import { writeOrder } from "./write_order.ts";
 
@@ -45,8 +49,22 @@ function ownFetch(node: StoreNode, wording: Wording): Fetch {
       request.headers.set(name, value);
     }
     const response = await node.fetch(request);
-    return hasAdvice(response.status) ? await reworded(response, wording) : response;
+    if (hasAdvice(response.status)) return await reworded(response, wording);
+    return request.url.includes("/snapshot_read") ? endingOutsideSlice(response, node) : response;
   };
+}
+
+/** Delays the end of a long body, as the direct calls do. Only Deno KV's large reads take this way. */
+function endingOutsideSlice(response: Response, { api }: StoreNode): Response {
+  let sizeBytes = 0;
+  const delay = new TransformStream<Uint8Array, Uint8Array>({
+    transform(piece, controller) {
+      sizeBytes += piece.length;
+      controller.enqueue(piece);
+    },
+    flush: () => sizeBytes > SHORT_RESPONSE_LENGTH_MAX ? api.takeBreak!() : undefined,
+  });
+  return new Response(response.body?.pipeThrough(delay), response);
 }
 
 function endedResponse(message: string): Response {

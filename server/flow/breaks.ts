@@ -38,10 +38,20 @@ export class Breaks {
     this.#loop.afterMicrotasks(() => this.#calls--);
   }
 
+  /** Resolves in a turn of its own, so that no slice of the scheduler includes what the program does next. */
+  nextTurn(): Promise<void> {
+    return new Promise((resolve) => this.#loop.afterTurn(resolve));
+  }
+
+  /** Takes a break now, for a call that is not counted. It also ends outside any slice. */
+  take(): Promise<void> {
+    return this.#break ??= this.#pause(this.#loop.nowMs());
+  }
+
   /** Lets empty turns pass. A timer would never ring in a test that mocks `setTimeout`. */
   async #pause(startMs: number): Promise<void> {
     for (let turns = 0; turns < POLL_TURNS; turns++) {
-      await new Promise<void>((resolve) => this.#loop.afterTurn(resolve));
+      await this.nextTurn();
       if (this.#loop.nowMs() >= startMs + BUSY_MS_MAX) break;
     }
     this.#break = null;

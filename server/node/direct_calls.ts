@@ -15,6 +15,12 @@ import { execute, type ReadCall, type ServiceCall } from "../service/calls/servi
 import type { Services } from "../service/services.ts";
 import { finishSteps, runSteps } from "../steps.ts";
 
+/**
+ * A longer response may have been written in a slice of the scheduler. If the program got it there, the
+ * scheduler would count the program's work on it as its own, and then sleep for as long.
+ */
+export const SHORT_RESPONSE_LENGTH_MAX = 4_096;
+
 /** A call of the program. */
 export interface DirectRequest {
   readonly op: OperationName;
@@ -73,10 +79,21 @@ export class DirectCalls {
     try {
       if (this.#breaks.pending !== null) await this.#breaks.pending;
       const call = this.#isClosed ? null : this.#parse(request);
-      return call && { content: await this.#execute(call, request), from: this.#source };
+      if (call === null) return null;
+      const response = { content: await this.#execute(call, request), from: this.#source };
+      const isLong = typeof response.content === "string" &&
+        response.content.length > SHORT_RESPONSE_LENGTH_MAX;
+      // The call still counts during this turn. Otherwise a loop of such calls would take no break.
+      if (isLong) await this.#breaks.nextTurn();
+      return response;
     } finally {
       this.#breaks.onEnd();
     }
+  }
+
+  /** Resolves outside any slice, once the sockets have been polled. */
+  takeBreak(): Promise<void> {
+    return this.#breaks.take();
   }
 
   /** Declines all further calls, and resolves when a break has ended. */

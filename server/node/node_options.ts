@@ -33,6 +33,8 @@ export interface NodeApi<Service> extends Services<Service> {
   readonly app: Hono;
   /** Serves a call of the node's own program, if the node has a store. */
   readonly sendDirect?: DirectCalls["send"];
+  /** Lets that program leave the slice in which the Hono app has written a long response. */
+  readonly takeBreak?: DirectCalls["takeBreak"];
   /** Lets that program keep the order of its writes. */
   readonly ownWrites?: OwnWrites;
   /** Serves a client's WebSocket. */

@@ -62,6 +62,7 @@ export function createStoreApi(options: ReplicatedStoreOptions): NodeApi<Replica
     backups,
     app,
     sendDirect: (request) => direct.send(request),
+    takeBreak: () => direct.takeBreak(),
     ownWrites: {
       whenProposed: (idempotencyKey, callback) => service.whenProposed(idempotencyKey, callback),
     },

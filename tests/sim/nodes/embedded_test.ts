@@ -11,6 +11,8 @@ import { withThreeNodes } from "./three_nodes.ts";
 
 const ROUNDS = 20;
 const ROUND_TRIP_MS = 20;
+/** The node delivers a response with this value in a later turn. */
+const LONG_VALUE = "x".repeat(5_000);
 
 heavy.test("direct writes count once and direct reads see them, while the leader dies", () =>
   withThreeNodes(async (site, { operator }) => {
@@ -31,11 +33,13 @@ heavy.test("direct writes count once and direct reads see them, while the leader
         Number((await kv.get("n"))!.value),
         Number((await database.get<KvU64>(["n"])).value!.value),
       ];
+      await kv.put("long", LONG_VALUE);
       for (let round = 0; round < ROUNDS; round++) {
         await Promise.all([kv.increment("n"), database.atomic().sum(["n"], 1n).commit()]);
         const least = ++acknowledged;
         if (least === ROUNDS) leader.run!.crash({ isPowerCut: true });
         assertGreaterOrEqual(Math.min(...await counts()), least);
+        assertEquals((await kv.get("long"))?.value, LONG_VALUE);
       }
       return counts;
     }));
