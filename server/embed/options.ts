@@ -132,7 +132,10 @@ export interface OpenOptions<Token extends TokenSource = string> {
    * a state machine.
    */
   readonly timeoutMs?: number;
-  /** Called with the events of the node, such as elections and lost connections. */
+  /**
+   * Called with the events of the node, such as elections and lost connections. If not given, the node
+   * warns on standard error of a nearly full store or disk, a failed backup, damage and internal errors.
+   */
   readonly onEvent?: (event: NodeEvent) => void;
   /** With `debug`, `onEvent` also receives an event for each request; `info` if not given. */
   readonly logLevel?: LogLevel;

@@ -1,6 +1,11 @@
 // Opens nodes in this process.
 
-import type { NodeEvent, RunningNode, StartOptions } from "@raftkv/server";
+import {
+  DirectoryInUseError,
+  type NodeEvent,
+  type RunningNode,
+  type StartOptions,
+} from "@raftkv/server";
 import { startEmbeddedNode } from "@raftkv/server/embedded/internal";
 import {
   connect,
@@ -11,12 +16,14 @@ import {
 } from "@raftkv/client";
 import { checkDatabaseName } from "@raftkv/client/kv-connect";
 import { type DenoKv, openKv } from "@raftkv/denokv";
+import { DefaultWarnings } from "./default_warnings.ts";
 import type { DefinedStateMachine } from "./define_state_machine.ts";
 import { openMachine, type ReplicatedStateMachine } from "./open_machine.ts";
 import type { OpenOptions } from "./options.ts";
 import { ownTransport } from "./own_transport.ts";
 import { type NodeSetup, readOptions } from "./read_options.ts";
-import { useNode } from "./shared_nodes.ts";
+import { type OnEvent, useNode } from "./shared_nodes.ts";
+import { rewrite } from "./wording.ts";
 
 /**
  * The key-value store of a node in this process. Closing it closes the node. If the node ends by
@@ -113,18 +120,25 @@ export const RaftKV: Opener<EmbeddedKv & ConnectedClient, TokenSource> = {
     options: OpenOptions<TokenSource> = {},
   ): Promise<ReplicatedStateMachine<Command, Result, Query, Answer>> {
     const setup = readOptions(options);
-    const { timeoutMs, onEvent = warnOfErrors } = options;
+    const { timeoutMs, onEvent } = options;
     return await startWith(
       (start) => openMachine(defined, setup.config, { ...start, timeoutMs }),
-      { ...setup, onEvent },
-    );
+      { ...setup, listeners: () => onEvent ? [onEvent] : [] },
+    ).catch(throwWithAdvice("Let one program own it and serve the others"));
   },
 };
 
-/** A program that follows no events must still learn that its state cannot be saved. */
-function warnOfErrors(event: NodeEvent): void {
-  if (event.kind === "internal_error") console.warn(`RaftKV: ${event.error}`);
+/** Returns a function that throws an error again, and tells a second opener of a directory what to do. */
+function throwWithAdvice(advice: string): (error: unknown) => never {
+  return (error) => {
+    if (error instanceof DirectoryInUseError && !error.message.endsWith(OWNER_GUIDE)) {
+      rewrite(error, `${error.message}. ${advice}: ${OWNER_GUIDE}`);
+    }
+    throw error;
+  };
 }
+
+const OWNER_GUIDE = "see docs/guides/embedding.md#one-owner-for-each-directory";
 
 /** Opens a client that uses a node until it is closed. */
 async function withNode<Store extends object>(
@@ -135,11 +149,13 @@ async function withNode<Store extends object>(
   const { config, wording } = setup;
   const { token = config.rootToken, timeoutMs, onError } = options;
   const { node, release } = await useNode(config, {
-    start: (onEvent) =>
-      startWith((start) => startEmbeddedNode(config, start), { ...setup, onEvent }),
+    start: (listeners) =>
+      startWith((start) => startEmbeddedNode(config, start), { ...setup, listeners }),
     onEvent: options.onEvent,
     isShared: options.isShared,
-  });
+  }).catch(
+    throwWithAdvice("Let one owner open it with `listen`, and let the others connect to it"),
+  );
   try {
     const client = await open({
       endpoints: [node.url],
@@ -157,17 +173,20 @@ async function withNode<Store extends object>(
   }
 }
 
-/** Starts a node whose errors and events name the options of the program. */
+/** Starts a node whose errors and events name the options of the program. It warns if nobody listens. */
 async function startWith<Started>(
   start: (options: StartOptions) => Promise<Started>,
-  { opensPort, wording, onEvent }: NodeSetup & {
-    readonly onEvent: ((event: NodeEvent) => void) | undefined;
+  { config, opensPort, wording, listeners }: NodeSetup & {
+    readonly listeners: () => readonly OnEvent[];
   },
 ): Promise<Started> {
+  const warnings = new DefaultWarnings(wording, config.dataDirectory);
   const report = (event: NodeEvent) => {
     // Even without a listener: this also rewords the error with which `finished` rejects.
     const reworded = wording.ofEvent(event);
-    onEvent?.(reworded);
+    const [warning, present] = [warnings.of(reworded), listeners()];
+    if (warning !== null && present.length === 0) console.warn(warning);
+    for (const onEvent of present) onEvent(reworded);
   };
   try {
     return await start({ opensPort, onEvent: report });

@@ -13,13 +13,18 @@ export interface NodeUse {
   release(): Promise<void>;
 }
 
-type OnEvent = (event: NodeEvent) => void;
+/** A listener for the events of a node. */
+export type OnEvent = (event: NodeEvent) => void;
+
+interface User {
+  readonly onEvent: OnEvent | undefined;
+}
 
 interface SharedNode {
   /** The configuration with which others may use it; null if none may. */
   readonly config: NodeConfig | null;
   readonly started: Promise<StoreNode>;
-  readonly users: Set<{ readonly onEvent: OnEvent | undefined }>;
+  readonly users: Set<User>;
   /** Resolves when the directory is free again; undefined until the last use ends. */
   closed?: Promise<unknown>;
 }
@@ -35,12 +40,13 @@ export async function useNode(
   given: NodeConfig,
   { start, onEvent, isShared }: {
     readonly isShared: boolean;
-    readonly start: (onEvent: OnEvent) => Promise<StoreNode>;
+    /** Starts the node. `listeners` returns the `onEvent` of each present user that has one. */
+    readonly start: (listeners: () => readonly OnEvent[]) => Promise<StoreNode>;
     readonly onEvent: OnEvent | undefined;
   },
 ): Promise<NodeUse> {
   if (given.dataDirectory === null) {
-    const node = await start(onEvent ?? (() => {}));
+    const node = await start(() => listenersOf([{ onEvent }]));
     return { node, release: () => node.close() };
   }
   const path = resolve(given.dataDirectory);
@@ -54,7 +60,7 @@ export async function useNode(
   const user = { onEvent };
   const users = running?.users ?? new Set([user]);
   const shared: SharedNode = running ??
-    { config, users, started: start((event) => users.forEach((each) => each.onEvent?.(event))) };
+    { config, users, started: start(() => listenersOf(users)) };
   const forget = () => void (nodes.get(path) === shared && nodes.delete(path));
   // A node also ends by a failure, or by `node.close()`.
   if (running === undefined) {
@@ -72,4 +78,8 @@ export async function useNode(
       await closed;
     },
   };
+}
+
+function listenersOf(users: Iterable<User>): OnEvent[] {
+  return [...users].flatMap(({ onEvent }) => onEvent ?? []);
 }

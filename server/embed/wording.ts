@@ -61,6 +61,12 @@ export class Wording {
   }
 }
 
+/** Gives an error another message, also in its stack. */
+export function rewrite(error: Error, message: string): void {
+  error.stack = error.stack?.replace(error.message, () => message) ?? "";
+  error.message = message;
+}
+
 /** Returns Deno's words for the permission whose lack has caused an error; null for any other cause. */
 function missingPermissionOf({ cause }: Error): string | null {
   return cause instanceof Error && cause.name === "NotCapable" ? cause.message : null;

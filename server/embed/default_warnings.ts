@@ -1,0 +1,86 @@
+// The warnings of an embedded node whose program has no `onEvent`. They cover what needs a person, once
+// for each episode, so a healthy node prints nothing.
+
+import { describeMemory } from "@raftkv/core/api";
+import type { NodeEvent } from "@raftkv/server";
+import type { Wording } from "./wording.ts";
+
+/** No event ends an episode of internal errors, so this much time without one does. */
+export const QUIET_MS = 60_000;
+/** The number of different internal errors that one episode reports. */
+export const ERRORS_MAX = 10;
+
+/** The troubles whose episode an event ends. */
+const ENDS: Partial<Record<NodeEvent["kind"], readonly NodeEvent["kind"][]>> = {
+  memory_ok: ["memory_high", "memory_full"],
+  has_room: ["short_of_room"],
+  backup_saved: ["backup_failed"],
+  repaired: ["damaged"],
+  contents_agree: ["contents_differ"],
+};
+
+/** Follows the events of one node. */
+export class DefaultWarnings {
+  readonly #wording: Wording;
+  readonly #place: string;
+  readonly #troubles = new Set<NodeEvent["kind"]>();
+  readonly #errors = new Set<string>();
+  #lastErrorMs = -Infinity;
+
+  /** @param directory The data directory, which tells several stores of a program apart. */
+  constructor(wording: Wording, directory: string | null) {
+    this.#wording = wording;
+    this.#place = directory === null ? "" : ` (data directory "${directory}")`;
+  }
+
+  /** Returns the warning for an event; null if it is no trouble, or its episode has had one. */
+  of(event: NodeEvent, nowMs: number = performance.now()): string | null {
+    const text = event.kind === "internal_error"
+      ? this.#ofError(event.error, nowMs)
+      : this.#ofTrouble(event);
+    return text === null ? null : `RaftKV: ${text}${this.#place}`;
+  }
+
+  #ofTrouble(event: NodeEvent): string | null {
+    for (const kind of ENDS[event.kind] ?? []) this.#troubles.delete(kind);
+    const text = describeTrouble(event, this.#wording);
+    if (text === null || this.#troubles.has(event.kind)) return null;
+    this.#troubles.add(event.kind);
+    // A full store that shrinks a little is no news.
+    if (event.kind === "memory_full") this.#troubles.add("memory_high");
+    return text;
+  }
+
+  #ofError(error: unknown, nowMs: number): string | null {
+    if (nowMs - this.#lastErrorMs >= QUIET_MS) this.#errors.clear();
+    this.#lastErrorMs = nowMs;
+    const text = error instanceof Error || typeof error === "string"
+      ? String(error)
+      : Deno.inspect(error);
+    if (this.#errors.has(text) || this.#errors.size >= ERRORS_MAX) return null;
+    this.#errors.add(text);
+    return text;
+  }
+}
+
+function describeTrouble(event: NodeEvent, wording: Wording): string | null {
+  switch (event.kind) {
+    case "memory_high":
+    case "memory_full": {
+      const level = event.kind === "memory_full" ? "full" : "high";
+      return wording.ofText(`The ${describeMemory({ ...event, level })}`);
+    }
+    case "short_of_room":
+      return "The disk is nearly full, so the node accepts only writes that free space";
+    case "backup_failed":
+      return `Cannot save a backup: ${event.reason}`;
+    case "damaged":
+      return "The disk has returned damaged data, which the node fetches from other members: check the disk";
+    case "contents_differ": {
+      const sides = event.sides.map((ids) => ids.join(", ")).join(" against ");
+      return `The members have different contents, ${sides}: see docs/troubleshooting.md#a-replica-that-differs`;
+    }
+    default:
+      return null;
+  }
+}

@@ -1,0 +1,116 @@
+// Without `onEvent`, an embedded node warns on standard error of what needs a person.
+
+import { assertEquals, assertMatch } from "@std/assert";
+import type { NodeEvent } from "@raftkv/server";
+import { DefaultWarnings, ERRORS_MAX, QUIET_MS } from "../../../server/embed/default_warnings.ts";
+import { Wording } from "../../../server/embed/wording.ts";
+import { CHECKOUT } from "../../support/harness/checkout.ts";
+import { Program } from "../../support/harness/program.ts";
+import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
+import { until } from "../../support/harness/until.ts";
+import { slow } from "../../support/needs.ts";
+
+const MEMORY = { usedBytes: 7 << 20, quotaBytes: 8 << 20 };
+const [OK, HIGH, FULL] = (["memory_ok", "memory_high", "memory_full"] as const)
+  .map((kind): NodeEvent => ({ kind, ...MEMORY }));
+
+function newWarnings(): DefaultWarnings {
+  return new DefaultWarnings(new Wording(new Map()), null);
+}
+
+Deno.test("each trouble gets one warning until its episode ends", () => {
+  const episodes: [trouble: NodeEvent, end: NodeEvent, text: RegExp][] = [
+    [HIGH!, OK!, /^RaftKV: The store is nearly full, at 7 MiB .* 8 MiB: .* raise `quotaBytes`$/],
+    [FULL!, OK!, /store is full/],
+    [{ kind: "short_of_room" }, { kind: "has_room" }, /disk is nearly full/],
+    [
+      { kind: "backup_failed", reason: "No space" },
+      { kind: "backup_saved", file: "a", revision: 1 },
+      /Cannot save a backup: No space/,
+    ],
+    [{ kind: "damaged", lostEntries: 1, isStateLost: false }, { kind: "repaired" }, /damaged data/],
+    [
+      { kind: "contents_differ", sides: [["n1", "n2"], ["n3"]] },
+      { kind: "contents_agree" },
+      /n1, n2 against n3/,
+    ],
+  ];
+  for (const [trouble, end, text] of episodes) {
+    const warnings = newWarnings();
+    const [first, ...rest] = [trouble, trouble, end, trouble].map((event) => warnings.of(event));
+    assertMatch(first ?? "", text);
+    assertEquals(rest, [null, null, first]);
+  }
+});
+
+Deno.test("a store that alternates between nearly full and full warns once of each", () => {
+  const warned = (...events: NodeEvent[]) => {
+    const warnings = newWarnings();
+    return events.map((event) => warnings.of(event) !== null);
+  };
+  assertEquals(warned(HIGH!, FULL!, HIGH!, FULL!), [true, true, false, false]);
+  assertEquals(warned(FULL!, HIGH!), [true, false]);
+});
+
+Deno.test("an internal error is repeated only after a quiet minute, and a flood is limited", () => {
+  const warnings = newWarnings();
+  const warn = (text: string, nowMs: number) =>
+    warnings.of({ kind: "internal_error", error: new Error(text) }, nowMs);
+  const times = [0, QUIET_MS - 1, 2 * QUIET_MS - 2, 3 * QUIET_MS - 2];
+  assertEquals(times.map((nowMs) => warn("a", nowMs)), [
+    "RaftKV: Error: a",
+    null,
+    null,
+    "RaftKV: Error: a",
+  ]);
+  const flood = Array.from({ length: 100 }, (_, at) => warn(`${at}`, 5 * QUIET_MS));
+  assertEquals(flood.filter((warning) => warning !== null).length, ERRORS_MAX);
+});
+
+/** Fills a store in each way of opening it. Only those named `loud` have no listener at that time. */
+const FILLING = `
+  import { RaftKV } from "@raftkv/raftkv";
+  const options = (directory) => ({ directory, quotaBytes: "1MiB", timeoutMs: 60_000 });
+  const value = "x".repeat(9_000);
+  const fill = async (put) => {
+    for (let at = 0; at < 100; at++) await put(String(at));
+  };
+  const listening = () => {
+    const { promise: heard, resolve } = Promise.withResolvers();
+    return { heard, onEvent: ({ kind }) => kind === "memory_high" && resolve() };
+  };
+
+  const healthy = await RaftKV.open({ ...options("healthy"), listen: "127.0.0.1:0" });
+  await healthy.put("a", 1);
+  await healthy.close();
+
+  const one = listening();
+  const heard = await RaftKV.open({ ...options("heard"), onEvent: one.onEvent });
+  await fill((key) => heard.put(key, value));
+
+  const other = listening();
+  const unheard = await RaftKV.openKv(options("shared"));
+  await RaftKV.openKv({ ...options("shared"), onEvent: other.onEvent });
+  await fill((key) => unheard.set([key], value));
+  await Promise.all([one.heard, other.heard]);
+
+  const loud = await RaftKV.open(options("loud-native"));
+  await fill((key) => loud.put(key, value));
+  const [first] = await Promise.all([1, 2].map(() => RaftKV.openKv(options("loud-shared"))));
+  await fill((key) => first.set([key], value));
+  Deno.writeTextFileSync("a-file", "");
+  await RaftKV.open({ ...options("loud-backup"), backupDir: "a-file", backupIntervalMs: 1_000 });
+  setInterval(() => {}, 1_000);
+`;
+
+slow.test("only a store in trouble and without onEvent prints a warning, once", async () => {
+  using directory = new TemporaryDirectory();
+  const args = ["run", "-qA", "--config", `${CHECKOUT}deno.json`, directory.write("a.js", FILLING)];
+  await using program = new Program(Deno.execPath(), args, { cwd: directory.path });
+  await until("three warnings", () => program.hasEnded || program.stderr.split("loud-").length > 3);
+  const lines = program.stderr.trimEnd().split("\n").sort();
+  assertEquals([lines.length, program.stdout], [3, ""], program.stderr);
+  assertMatch(lines[0]!, /^RaftKV: Cannot save a backup: .*`backupDir`.*"loud-backup"\)$/);
+  const places = lines.slice(1).map((line) => /nearly full.*directory "(.*)"\)$/.exec(line)?.[1]);
+  assertEquals(places.sort(), ["loud-native", "loud-shared"]);
+});
