@@ -5,6 +5,7 @@
 //     curl localhost:8080
 //     curl -u admin:secret localhost:8080/store/v1/kv/visits
 
+import { setTimeout as delay } from "node:timers/promises";
 import { Hono } from "hono";
 import { basicAuth } from "hono/basic-auth";
 import { bearerAuth } from "hono/bearer-auth";
@@ -19,6 +20,17 @@ await using kv = await RaftKV.open();
 
 const app = new Hono();
 app.use(logger(), secureHeaders(), compress());
+
+// This keeps track of the running handlers, and refuses new requests during the stop.
+const pending = new Set<Promise<void>>();
+let isStopping = false;
+app.use(async (c, next) => {
+  if (isStopping) return c.text("Stopping", 503);
+  const handled = next();
+  pending.add(handled);
+  await handled.finally(() => pending.delete(handled));
+});
+
 app.get("/", async (c) => c.text(`Visit ${(await kv.increment("visits")).value}\n`));
 
 // Browsers ask for the password. RaftKV's client and `Deno.openKv` send it as their token.
@@ -33,6 +45,13 @@ const server = Deno.serve({
   port: Number(Deno.env.get("PORT") ?? 8080),
   onListen: ({ port }) => console.log(`http://localhost:${port}/store/ (admin, ${password})`),
 }, app.fetch);
-// The store closes first, since the server would wait for its watches.
-Deno.addSignalListener("SIGTERM", () => kv.close().then(() => server.shutdown()));
-await server.finished;
+
+await new Promise<void>((resolve) => Deno.addSignalListener("SIGTERM", resolve));
+isStopping = true;
+// In Deno 2.9, `shutdown` breaks a request whose body is still arriving, so the handlers end first.
+const drained = Promise.allSettled(pending).then(() => server.shutdown());
+// A watch never finishes, so the wait has a limit. Closing the store then ends the watch.
+await Promise.race([drained, delay(5_000, undefined, { ref: false })]);
+await kv.close();
+// A stalled client would keep the process alive.
+Deno.exit();

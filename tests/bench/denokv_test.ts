@@ -9,7 +9,7 @@ import { BEFORE_RELEASE, LINUX, needs } from "../support/needs.ts";
 needs(LINUX, BEFORE_RELEASE).test("Each store runs each load beside Deno's own", async () => {
   const run = { rounds: 1, seconds: 0.01, onStep: () => {} };
   const rows = [...await embeddedRows(run), ...await remoteRows(run)];
-  assertEquals(rows.length, 12);
+  assertEquals(rows.length, 13);
   for (const { work, figures } of rows) {
     assert(figures.RaftKV!.median > 0 && figures.Deno!.median > 0, work);
   }

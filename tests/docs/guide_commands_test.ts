@@ -56,6 +56,16 @@ const ELSEWHERE: readonly (Commands & { readonly by: { file: string; says: strin
     has: "join:",
     by: { file: "tests/server/embed/growth_test.ts", says: "Grow from one node" },
   },
+  ...["three_copies.ts", "FIRST_SECRET", "HOST=10.0.0.1", "HOST=10.0.0.2"].map((has) => ({
+    document: "docs/guides/embedding.md",
+    has,
+    by: { file: "tests/examples/replicated_app_test.ts", says: has },
+  })),
+  ...["// seed.ts", "// shared_store.ts"].map((has) => ({
+    document: "docs/guides/embedding.md",
+    has,
+    by: { file: "tests/server/embed/second_opener_test.ts", says: has.slice("// ".length) },
+  })),
   ...["connect(", "kv.mirror(", "createStorage(", "isAllowed("].map((has) => ({
     document: "docs/guides/web-frameworks.md",
     has,

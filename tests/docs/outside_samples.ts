@@ -4,6 +4,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { type Block, blocksOf } from "../support/harness/code_blocks.ts";
 import type { Project } from "../support/harness/install/project.ts";
+import { Ports } from "../support/harness/ports.ts";
 import { Program } from "../support/harness/program.ts";
 import { until } from "../support/harness/until.ts";
 import { readTree } from "../../tools/tidy/tree.ts";
@@ -58,12 +59,24 @@ export async function runExample(
     .filter((line) => line.startsWith("//     ") && line.includes("deno run "));
   assert(lines.length > 0, `The first comment of ${path} shows no "deno run"`);
   await using stack = new AsyncDisposableStack();
-  const env = { ...project.env, ...stage.env, PORT: "0" };
   const programs: Program[] = [];
   for (const line of lines) {
+    const [port] = stack.use(new Ports()).numbers;
+    const member = {
+      RAFTKV_LISTEN: `127.0.0.1:${port}`,
+      RAFTKV_DATA: `data/${port}`,
+      RAFTKV_ROOT_TOKEN: "the-root-token-of-the-test",
+    };
+    const env = { ...project.env, ...stage.env, ...member, PORT: "0" };
     const command = await stage.placed(line.slice("//".length).replace(/&$/, ""));
     const script = `exec env ${command.replace("deno run", "deno run --quiet --no-prompt")}`;
-    programs.push(stack.use(new Program("sh", ["-c", script], { cwd: project.path, env })));
+    const program = new Program("sh", ["-c", script], {
+      cwd: project.path,
+      env,
+      isGroupLeader: true,
+    });
+    stack.defer(() => program.killGroup());
+    programs.push(program);
   }
   await until(
     `each command of ${path} to end or print a line`,

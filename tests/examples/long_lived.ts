@@ -122,7 +122,7 @@ export const ROWS: readonly Row[] = [
       };
     },
   },
-  // These three embed their store, so only the pauses and SIGTERM concern them.
+  // These four embed their store, so only the pauses and SIGTERM concern them.
   ...["examples/hono_app.ts", "examples/ledger.ts"].map((document): Row => ({
     document,
     start(stage, source) {
@@ -139,7 +139,21 @@ export const ROWS: readonly Row[] = [
       const port = stage.reservePort();
       const program = startText(stage, textOf(source).replace("port: 8080", `port: ${port}`));
       const check = () => untilServed(`${port}/store/v1/kv`, "items");
-      return { programs: [program], check, endsBySignal: true };
+      return { programs: [program], check };
+    },
+  },
+  {
+    document: "examples/replicated_app",
+    start(stage) {
+      const port = stage.reservePort();
+      const program = startExample(stage, { document: "examples/replicated_app/main.ts" }, {
+        env: {
+          PORT: `${port}`,
+          RAFTKV_LISTEN: "127.0.0.1:0",
+          RAFTKV_DATA: `${stage.directory.path}/guestbook`,
+        },
+      });
+      return { programs: [program], check: () => untilServed(`${port}/`, "Guestbook") };
     },
   },
   {

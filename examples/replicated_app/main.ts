@@ -1,0 +1,36 @@
+// A guestbook that keeps its data in its own member of a RaftKV cluster. Copy this folder to start an
+// app of your own. docs/guides/embedding.md says how it grows from one copy to three.
+//
+//     deno run -A --v8-flags=--max-semi-space-size=8,--heap-growing-percent=50 examples/replicated_app/main.ts
+//
+// config.ts lists the environment variables, and three_copies.ts runs a cluster on one machine.
+
+import { createApp } from "./app.ts";
+import { readConfig } from "./config.ts";
+import { serve } from "./server.ts";
+import { startStore } from "./store.ts";
+
+try {
+  await run();
+  Deno.exit(0);
+} catch (error) {
+  // Let a supervisor start the app again.
+  console.error(`The app ends: ${error instanceof Error ? error.message : error}`);
+  Deno.exit(1);
+}
+
+async function run(): Promise<void> {
+  const { hostname, port, member } = readConfig();
+  await using store = await startStore(member);
+
+  const signalled = Promise.withResolvers<void>();
+  Deno.addSignalListener("SIGINT", signalled.resolve);
+  Deno.addSignalListener("SIGTERM", signalled.resolve);
+  await using _server = serve({
+    hostname,
+    port,
+    onListen: ({ port }) => console.log(`Serving http://${hostname}:${port} as ${store.nodeId}`),
+  }, createApp(store.kv, store.nodeId).fetch);
+  await Promise.race([signalled.promise, store.failed]);
+  // Disposal goes in reverse order: the server drains its requests, and then the store closes.
+}

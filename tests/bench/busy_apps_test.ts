@@ -1,0 +1,16 @@
+// The benchmark of busy apps reaches its members in both places.
+
+import { assert, assertEquals } from "@std/assert";
+import { HANDLER_MS, measure, PLACES } from "../../bench/busy_apps/measure.ts";
+import { BEFORE_RELEASE, needs } from "../support/needs.ts";
+
+needs(BEFORE_RELEASE).test(
+  "bench busy-apps measures each load on the thread and in a Worker",
+  async () => {
+    for (const place of PLACES) {
+      const { p90Ms, residentMiB } = await measure(place, 0.01);
+      assertEquals(p90Ms.map((ms) => ms > 0), HANDLER_MS.map(() => true));
+      assert(residentMiB > 0);
+    }
+  },
+);

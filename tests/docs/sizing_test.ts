@@ -1,0 +1,35 @@
+// The table of docs/sizing.md follows the code that derives a quota, and the sizes that a store counts.
+
+import { assertAlmostEquals, assertEquals, assertGreater } from "@std/assert";
+import { RaftKV } from "@raftkv/embed";
+import { quotaWithin } from "../../server/config/memory_limits.ts";
+import { read } from "../support/harness/checkout.ts";
+import { rowsOf } from "./tables.ts";
+
+const MIB = 2 ** 20;
+const KEYS = 200;
+
+Deno.test("the sizing table has the default quotas, and the keys that fit into them", async () => {
+  await using kv = await RaftKV.openKv({ timeoutMs: 60_000 });
+  const usedBytes = async () => {
+    const { memory } = await (await kv.node.fetch(new Request(`${kv.node.url}/cluster/status`)))
+      .json();
+    return memory.usedBytes - memory.historyBytes;
+  };
+  const bytesOfEach = async (length: number, options: { expireIn?: number }) => {
+    const before = await usedBytes();
+    for (let at = 0; at < KEYS; at++) {
+      await kv.set(["items", crypto.randomUUID()], "x".repeat(length), options);
+    }
+    return (await usedBytes() - before) / KEYS;
+  };
+  const sizes = [await bytesOfEach(2_500, {}), await bytesOfEach(200, { expireIn: 3_600_000 })];
+  const rows = rowsOf(read("docs/sizing.md"));
+  assertGreater(rows.length, 5);
+  for (const [memory = "", ...cells] of rows) {
+    const [quota = 0, ...counts] = cells.map((cell) => parseInt(cell.replaceAll(",", "")));
+    const memoryBytes = parseFloat(memory) * (memory.includes("GiB") ? 1_024 : 1) * MIB;
+    assertEquals(quotaWithin({ memoryBytes, heapBytes: Infinity }) / MIB, quota, memory);
+    counts.forEach((count, at) => assertAlmostEquals(count * sizes[at]! / (quota * MIB), 1, 0.1));
+  }
+});
