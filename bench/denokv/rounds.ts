@@ -20,6 +20,8 @@ interface Load {
   /** The operation, the bytes of a value and the callers. */
   readonly load: string;
   readonly aims: Partial<Record<Opener, number>>;
+  /** The only opener that runs it; all if not given. */
+  readonly only?: Opener;
 }
 
 const LOADS: readonly Load[] = [{
@@ -38,6 +40,11 @@ const LOADS: readonly Load[] = [{
   work: "Gets, 64 callers",
   load: "get,100,64",
   aims: { "RaftKV.open": 1, "RaftKV.openKv": 0.5, openKv: 1.3 },
+}, {
+  work: "Lists of 1,000 keys",
+  load: "list,100,1",
+  aims: { "RaftKV.openKv": 0.45 },
+  only: "RaftKV.openKv",
 }];
 
 /** The settings of a run. */
@@ -86,20 +93,27 @@ async function rowsOf(
   { own, peer, nodes }: Comparison,
   { rounds, seconds, onStep }: DenoKvRun,
 ): Promise<Row[]> {
-  const callers = [peer, ...own.map(([, caller]) => caller)];
   const measurements = own.flatMap(([opener, caller]) =>
-    LOADS.map((load) => ({ ...load, opener, caller, rates: new Samples() }))
+    LOADS.filter(({ only = opener }) => only === opener).map((load) => ({
+      ...load,
+      opener,
+      caller,
+      rates: new Samples(),
+    }))
   );
   for (let round = 0; round <= rounds; round++) {
     onStep(round === 0 ? "Warming up" : `Round ${round} of ${rounds}`);
     for (const { load } of LOADS) {
+      const ofLoad = measurements.filter((each) => each.load === load);
+      if (ofLoad.length === 0) continue;
+      const callers = [peer, ...ofLoad.map(({ caller }) => caller)];
       const measured = new Map<LoadProcess, number>();
       for (const caller of inTurn(callers, round)) {
         if (round > 0) await settle([{ nodes }]);
         measured.set(caller, await caller.run(`${load},${seconds}`));
       }
       if (round === 0) continue;
-      for (const { caller, rates } of measurements.filter((each) => each.load === load)) {
+      for (const { caller, rates } of ofLoad) {
         rates.add("RaftKV", measured.get(caller)!);
         rates.add("Deno", measured.get(peer)!);
       }

@@ -89,6 +89,10 @@ export const SUBTASKS = {
     ],
     clients: ["Compare the client with npm's etcd3, in Deno and Node", "run -A bench/clients.ts"],
     denokv: ["Compare embedded nodes and openKv with Deno's own KV", "run -A bench/denokv.ts"],
+    "busy-apps": [
+      "Compare a member on the thread of a busy app with one in a Worker",
+      "run -A bench/busy_apps.ts",
+    ],
     fleet: [
       "Count lost leases of many clients under restarts and overload, beside etcd",
       "run -A bench/fleet.ts",
