@@ -5,6 +5,7 @@ import { assert, assertEquals } from "@std/assert";
 import { type Block, blocksOf } from "../support/harness/code_blocks.ts";
 import type { Project } from "../support/harness/install/project.ts";
 import { Ports } from "../support/harness/ports.ts";
+import { killGroup } from "../support/harness/process_group.ts";
 import { Program } from "../support/harness/program.ts";
 import { until } from "../support/harness/until.ts";
 import { readTree } from "../../tools/tidy/tree.ts";
@@ -75,7 +76,7 @@ export async function runExample(
       env,
       isGroupLeader: true,
     });
-    stack.defer(() => program.killGroup());
+    stack.defer(() => killGroup(program));
     programs.push(program);
   }
   await until(

@@ -3,6 +3,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { Project } from "../support/harness/install/project.ts";
 import { Ports } from "../support/harness/ports.ts";
+import { killGroup } from "../support/harness/process_group.ts";
 import { Program } from "../support/harness/program.ts";
 import { until } from "../support/harness/until.ts";
 import { LINUX, needs } from "../support/needs.ts";
@@ -51,7 +52,7 @@ async function runThreeCopies({ path, env }: Project, line: string): Promise<voi
   for (const hasLostDirectory of [false, true]) {
     if (hasLostDirectory) Deno.removeSync(`${path}/data/app-1`, { recursive: true });
     const program = new Program("sh", ["-c", `exec ${line}`], options);
-    await using _ = { [Symbol.asyncDispose]: () => program.killGroup() };
+    await using _ = { [Symbol.asyncDispose]: () => killGroup(program) };
     await printed(program, "Serving", 3);
     await printed(program, "store: votes", hasLostDirectory ? 1 : 2);
     if (!hasLostDirectory) assertEquals(await sign(urls[1]!, "<b>Ada</b>"), 303);

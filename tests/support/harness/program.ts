@@ -82,17 +82,6 @@ export class Program implements AsyncDisposable {
     await this.ended;
   }
 
-  /** Kills a group leader and the programs that it has started, with SIGKILL. */
-  async killGroup(): Promise<void> {
-    try {
-      if (!this.#hasEnded) Deno.kill(-this.pid, "SIGKILL");
-    } catch (error) {
-      // The last of them has just ended.
-      if (!(error instanceof Deno.errors.NotFound)) throw error;
-    }
-    await this.ended;
-  }
-
   async [Symbol.asyncDispose](): Promise<void> {
     await this.kill();
   }
