@@ -46,7 +46,10 @@ const server = Deno.serve({
   onListen: ({ port }) => console.log(`http://localhost:${port}/store/ (admin, ${password})`),
 }, app.fetch);
 
-await new Promise<void>((resolve) => Deno.addSignalListener("SIGTERM", resolve));
+await new Promise<void>((resolve) => {
+  Deno.addSignalListener("SIGINT", resolve);
+  Deno.addSignalListener("SIGTERM", resolve);
+});
 isStopping = true;
 // In Deno 2.9, `shutdown` breaks a request whose body is still arriving, so the handlers end first.
 const drained = Promise.allSettled(pending).then(() => server.shutdown());

@@ -38,8 +38,11 @@ export function createApp(kv: Kv, nodeId: string): Hono {
   app.onError((error, c) => {
     if (error instanceof HTTPException) return error.getResponse();
     console.error(`${c.req.method} ${c.req.path}: ${error}`);
-    if (!(error instanceof KvError)) return c.text("Internal error.\n", 500);
-    const advice = error.outcome === "unknown" ? "Your note may have been saved." : "Try again.";
+    // The client aborts its pending calls when it closes.
+    const isAborted = error.name === "AbortError";
+    if (!(error instanceof KvError) && !isAborted) return c.text("Internal error.\n", 500);
+    const isUnknown = isAborted || (error as KvError).outcome === "unknown";
+    const advice = isUnknown ? "Your note may have been saved." : "Try again.";
     return c.text(`The store is not available. ${advice}\n`, 503);
   });
   return app;

@@ -4,6 +4,7 @@
 //   HOST, PORT          the address of the app (127.0.0.1 and 8080)
 //   RAFTKV_DATA         the directory of its member (data/app-1)
 //   RAFTKV_LISTEN       the address of its member (127.0.0.1:8091)
+//   RAFTKV_ADVERTISE    the URL at which others reach the member, if it is not that address
 //   RAFTKV_SECRET       with which the members recognize each other; the same for all copies
 //   RAFTKV_ROOT_TOKEN   with which the app and your scripts use the store; the same for all copies
 //   RAFTKV_JOIN         the URLs of the members, separated by commas
@@ -24,7 +25,6 @@ export type MemberOptions = OpenOptions & { readonly rootToken: string };
 
 /** Further options of the member, and their variables. */
 const OPTIONAL = {
-  advertise: "RAFTKV_ADVERTISE",
   memoryBytes: "RAFTKV_MEMORY_BYTES",
   backupDir: "RAFTKV_BACKUP_DIR",
   tlsCert: "RAFTKV_TLS_CERT",
@@ -41,14 +41,21 @@ export function readConfig(): Config {
       "Set both RAFTKV_SECRET and RAFTKV_ROOT_TOKEN, to the same values in all copies",
     );
   }
+  const listen = env("RAFTKV_LISTEN") ?? "127.0.0.1:8091";
+  // Without `advertise`, a member that restarts at another address would keep its former URL.
+  const isReachable = !/^(?:0\.0\.0\.0|\[::\]):|:0$/.test(listen);
+  const ownUrl = isReachable
+    ? `${env("RAFTKV_TLS_CERT") ? "https" : "http"}://${listen}`
+    : undefined;
   const optional = Object.entries(OPTIONAL).map(([option, name]) => [option, env(name)]);
+  optional.push(["advertise", env("RAFTKV_ADVERTISE") ?? ownUrl]);
   return {
     hostname: env("HOST") ?? "127.0.0.1",
     port: Number(env("PORT") ?? 8080),
     member: {
       ...Object.fromEntries(optional.filter(([, value]) => value !== undefined)),
       directory: env("RAFTKV_DATA") ?? "data/app-1",
-      listen: env("RAFTKV_LISTEN") ?? "127.0.0.1:8091",
+      listen,
       // A copy that runs alone still has a port. Random values keep all other programs out.
       secret: secret ?? crypto.randomUUID(),
       rootToken: rootToken ?? crypto.randomUUID(),

@@ -61,7 +61,7 @@ const ELSEWHERE: readonly (Commands & { readonly by: { file: string; says: strin
     has,
     by: { file: "tests/examples/replicated_app_test.ts", says: has },
   })),
-  ...["// seed.ts", "// shared_store.ts"].map((has) => ({
+  ...["// seed.ts", "// shared_store.ts", "// reloaded_store.ts"].map((has) => ({
     document: "docs/guides/embedding.md",
     has,
     by: { file: "tests/server/embed/second_opener_test.ts", says: has.slice("// ".length) },

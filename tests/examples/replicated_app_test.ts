@@ -38,7 +38,9 @@ needs(LINUX, "npm").test("examples/replicated_app works as the embedding guide s
     "the other copies go on when the leader is killed": () => killLeader(hosts, visitors),
     "a rolling restart finishes the requests in flight": () => restartAll(hosts, visitors),
     "every acknowledged note is stored once": () => checkNotes(hosts, visitors),
+    "a copy that restarts at another address moves its member there": () => moveMember(hosts),
     "a copy whose member stops reports it with exit code 1": () => removeMember(hosts),
+    "a note that a stop cuts off gets a 503": () => cutOffNote(hosts),
     "a copy uses TLS for its member's port": () => useTls(project, hosts),
   };
   for (const [name, step] of Object.entries(steps)) if (!await t.step(name, step)) return;
@@ -90,9 +92,12 @@ async function grow(hosts: GuestbookHosts, visitors: Visitors): Promise<void> {
 }
 
 async function failToStart(hosts: GuestbookHosts): Promise<void> {
+  await hosts.start(4, `RAFTKV_DATA=alone HOST=10.0.0.4 ${ALONE.replace(".1:", ".4:")}`);
+  await hosts.stop(4);
   const cases = [
     [joining(2), {}, /DirectoryInUseError.*Let one owner/],
     [ALONE, { RAFTKV_DATA: "other" }, /PortTakenError/],
+    [joining(4), { RAFTKV_DATA: "alone" }, /RAFTKV_JOIN is set, but alone has a store of its own/],
     [guideBlock("HOST=10.0.0.2"), {}, /Set both RAFTKV_SECRET and RAFTKV_ROOT_TOKEN/],
   ] as const;
   for (const [lines, env, reason] of cases) {
@@ -167,6 +172,16 @@ async function checkNotes(hosts: GuestbookHosts, visitors: Visitors): Promise<vo
   }
 }
 
+async function moveMember(hosts: GuestbookHosts): Promise<void> {
+  await hosts.stop(2);
+  await hosts.start(2, joining(2).replace("LISTEN=10.0.0.2", "LISTEN=10.0.0.5"));
+  await using kv = hosts.connect(1);
+  await until(
+    "the new URL",
+    async () => (await kv.members()).members.some(({ url }) => url === hosts.memberUrl(5)),
+  );
+}
+
 async function removeMember(hosts: GuestbookHosts): Promise<void> {
   await using kv = hosts.connect(1);
   const { id } = (await kv.members()).members.find(({ url }) => url === hosts.memberUrl(3))!;
@@ -174,6 +189,17 @@ async function removeMember(hosts: GuestbookHosts): Promise<void> {
   const copy = hosts.copies.get(3)!;
   assertEquals((await copy.ended).code, 1);
   assertMatch(copy.stderr, /The app ends: The store has failed: NotAMemberError/);
+}
+
+async function cutOffNote(hosts: GuestbookHosts): Promise<void> {
+  await hosts.copies.get(2)!.kill();
+  using request = await beginRequest(`${hosts.appUrl(1)}/notes`, {
+    method: "POST",
+    headers: ["Content-Type: application/x-www-form-urlencoded"],
+    body: "text=cut",
+  });
+  const [status] = await Promise.all([request.finish(), hosts.stop(1)]);
+  assertEquals(status, "HTTP/1.1 503 Service Unavailable");
 }
 
 async function useTls(project: Project, hosts: GuestbookHosts): Promise<void> {

@@ -2,6 +2,8 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { rawConnect, writeAll } from "../support/harness/protocols/raw_http.ts";
+import { until } from "../support/harness/until.ts";
+import { isRefusing } from "../examples/slow_request.ts";
 import { LINUX, needs } from "../support/needs.ts";
 import { assertFault, LOOPBACK, notingNames, resultOfScript, runScript, throws } from "./fault.ts";
 
@@ -169,5 +171,29 @@ Deno.test("a connection throws when it is closed twice", async () => {
   assertEquals(await client.read(new Uint8Array(1)), null);
   assertFault(throws(() => accepted.close()), {
     "server/listener/connection.ts": "the catch around close can go",
+  });
+});
+
+Deno.test("HttpServer.shutdown breaks a request whose body is still arriving", async () => {
+  const [begun, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<boolean>()];
+  const server = Deno.serve(QUIET, async (request) => {
+    const text = request.text();
+    begun.resolve();
+    ended.resolve(await text.then(() => false, () => true));
+    return new Response();
+  });
+  using connection = await Deno.connect({ ...LOOPBACK, port: server.addr.port });
+  const send = (text: string) => connection.write(new TextEncoder().encode(text));
+  await send("POST / HTTP/1.1\r\nhost: localhost\r\ncontent-length: 2\r\n\r\n");
+  await begun.promise;
+  const stopped = server.shutdown();
+  await until("the port to close", () => isRefusing(`http://127.0.0.1:${server.addr.port}`));
+  await send("hi").catch(() => {});
+  const isBroken = await ended.promise;
+  await stopped;
+  assertFault(isBroken, {
+    "examples/replicated_app/server.ts": "the wait for the handlers",
+    "examples/hono_app.ts": "the same",
+    "docs/guides/embedding.md": "the same",
   });
 });

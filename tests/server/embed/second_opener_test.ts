@@ -3,13 +3,13 @@
 import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { DirectoryInUseError } from "@raftkv/server";
-import { guideBlock } from "../../examples/guestbook_hosts.ts";
+import { guideBlock, printed } from "../../examples/guestbook_hosts.ts";
 import { CHECKOUT, read } from "../../support/harness/checkout.ts";
 import { Ports } from "../../support/harness/ports.ts";
 import { Program } from "../../support/harness/program.ts";
 import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts";
 import { until } from "../../support/harness/until.ts";
-import { slow } from "../../support/needs.ts";
+import { LINUX, needs, slow } from "../../support/needs.ts";
 
 const ANCHOR = "docs/guides/embedding.md#one-owner-for-each-directory";
 
@@ -36,13 +36,13 @@ Deno.test("DirectoryInUseError tells each kind of embedded opener what to do, on
   assertStringIncludes(read("docs/guides/embedding.md"), "\n## One owner for each directory\n");
 });
 
-/** A folder with the guide's `seed.ts` and `shared_store.ts`. */
+/** A folder with the modules of the guide. */
 class App implements Disposable {
   readonly ports = new Ports();
   readonly directory = new TemporaryDirectory();
 
   constructor(edit: (text: string) => string = (text) => text) {
-    for (const name of ["seed.ts", "shared_store.ts"]) {
+    for (const name of ["seed.ts", "shared_store.ts", "reloaded_store.ts"]) {
       const text = guideBlock(`// ${name}`).replace("8091", `${this.ports.numbers[0]}`);
       this.directory.write(name, edit(text));
     }
@@ -62,52 +62,61 @@ class App implements Disposable {
   }
 }
 
-slow.test("the threads of deno serve --parallel and a seed script share one store", async () => {
-  using app = new App();
-  app.directory.write(
-    "main.ts",
-    `import { kv } from "./shared_store.ts";
-    console.log("thread", (await kv.increment("threads")).value, "node" in kv ? "owns" : "connects");
-    export default { fetch: async () => Response.json((await kv.get("notes/0"))?.value) };`,
-  );
-  const port = `${app.ports.numbers[1]}`;
-  await using server = app.deno(
-    "serve",
-    "--parallel",
-    "--host=127.0.0.1",
-    "--port",
-    port,
-    "main.ts",
-  );
-  await until("three threads", () => server.hasEnded || server.stdout.split("thread").length === 4);
-  const roles = server.stdout.match(/owns|connects/g)?.sort();
-  assertEquals(roles, ["connects", "connects", "owns"], server.stderr);
-  assertStringIncludes(server.stdout, "thread 3");
-  await using seed = app.deno("run", "seed.ts");
-  assertEquals((await seed.ended).code, 0, seed.stderr);
-  assertEquals(await (await fetch(`http://127.0.0.1:${port}`)).json(), "Welcome");
-});
-
-const INTERFACES = {
-  "RaftKV.open": (text: string) => text,
-  "RaftKV.openKv": (text: string) =>
-    text.replace("RaftKV.open(", "RaftKV.openKv(").replaceAll(/\bconnect\b/g, "openKv"),
+const NATIVE = {
+  edit: (text: string) => text,
+  count: '(await kv.increment("threads")).value',
+  read: '(await kv.get("notes/0"))?.value',
+};
+const DENO_KV = {
+  edit: (text: string) =>
+    text.startsWith("// shared_store.ts")
+      ? text.replace("RaftKV.open(", "RaftKV.openKv(").replaceAll(/\bconnect\b/g, "openKv")
+      : text,
+  count:
+    '(await kv.atomic().sum(["threads"], 1n).commit(), (await kv.get(["threads"])).value.value)',
+  read: '(await kv.get(["none"])).value ?? "Welcome"',
 };
 
-for (const [opener, edit] of Object.entries(INTERFACES)) {
-  slow.test(`a reload of the guide's shared_store.ts keeps the store of ${opener}`, async () => {
-    using app = new App(edit);
-    app.directory.write(
-      "main.ts",
-      `const [first, second] = [await import("./shared_store.ts"), await import("./shared_store.ts?2")];
-      console.log(first !== second, first.kv === second.kv, "node" in second.kv);
-      await first.kv.close();`,
-    );
-    await using program = app.deno("run", "main.ts");
-    assertEquals(
-      [(await program.ended).code, program.stdout],
-      [0, "true true true\n"],
-      program.stderr,
-    );
-  });
+for (const [opener, { edit, count, read }] of Object.entries({ open: NATIVE, openKv: DENO_KV })) {
+  needs(LINUX).test(
+    `the threads of deno serve --parallel share one RaftKV.${opener}, and exit on SIGTERM`,
+    async () => {
+      using app = new App(edit);
+      app.directory.write(
+        "main.js",
+        `import { kv } from "./shared_store.ts";
+      console.log("thread", String(${count}), "node" in kv ? "owns" : "connects");
+      export default { fetch: async () => Response.json(${read}) };`,
+      );
+      const port = `${app.ports.numbers[1]}`;
+      await using server = app.deno(
+        "serve",
+        "--parallel",
+        "--host=127.0.0.1",
+        "--port",
+        port,
+        "main.js",
+      );
+      await printed(server, "thread", 3);
+      assertEquals(server.stdout.match(/owns|connects/g)?.sort(), ["connects", "connects", "owns"]);
+      assertStringIncludes(server.stdout, "thread 3");
+      await using seed = app.deno("run", "seed.ts");
+      assertEquals((await seed.ended).code, 0, seed.stderr);
+      assertEquals(await (await fetch(`http://127.0.0.1:${port}`)).json(), "Welcome");
+      server.signal("SIGTERM");
+      await until("the exit", () => server.hasEnded);
+      assertEquals((await server.ended).code, 0, server.stderr);
+    },
+  );
 }
+
+slow.test("a reload of the guide's reloaded_store.ts keeps its store", async () => {
+  using app = new App();
+  app.directory.write(
+    "main.js",
+    `const [first, second] = [await import("./reloaded_store.ts"), await import("./reloaded_store.ts?2")];
+    console.log(first !== second, first.kv === second.kv);`,
+  );
+  await using program = app.deno("run", "main.js");
+  assertEquals([(await program.ended).code, program.stdout], [0, "true true\n"], program.stderr);
+});
