@@ -18,9 +18,9 @@ Deno.test("DirectoryInUseError tells each kind of embedded opener what to do, on
   const options = { directory: temporary.path };
   await using _ = await RaftKV.open(options);
   const machine = defineStateMachine({
-    name: "none",
     initial: () => 0,
     apply: () => ({ state: 0, result: null }),
+    query: (state) => state,
   });
   const openers = [
     [() => RaftKV.open(options), "with `listen`, and let the others connect"],
