@@ -5,7 +5,7 @@
 //
 // PORT, RAFTKV_LISTEN and RAFTKV_DATA move the first copy, and the others follow it.
 
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
 import { readConfig } from "./config.ts";
@@ -29,9 +29,11 @@ for (const signal of ["SIGINT", "SIGTERM"] as const) {
   });
 }
 
-// The first copy creates the store. Once the others exist it joins too, so that it cannot create a
-// second store if it loses its directory.
-const hasGrown = existsSync(directoryOf(1)) || existsSync(directoryOf(2));
+// The first copy creates the store. Once another has joined, and so has a log, the first joins too. It
+// then cannot create a second store if it loses its directory.
+const hasGrown = [directoryOf(1), directoryOf(2)].some((path) =>
+  existsSync(path) && readdirSync(path).some((name) => name.startsWith("wal-"))
+);
 const isFirstUp = start(0, hasGrown ? join : "");
 if ((hasGrown || await isFirstUp) && !isStopping) {
   start(1, join);

@@ -51,6 +51,8 @@ async function runThreeCopies({ path, env }: Project, line: string): Promise<voi
   const urls = ports.numbers.map((port) => `http://127.0.0.1:${port}`);
   const places = { PORT: `${ports.numbers[0]}`, RAFTKV_LISTEN: `127.0.0.1:${ports.numbers[3]}` };
   const options = { cwd: path, env: { ...env, ...places }, isGroupLeader: true };
+  // A start that was interrupted before the second copy had joined leaves its directory behind.
+  Deno.mkdirSync(`${path}/data/app-2`, { recursive: true });
   for (const hasLostDirectory of [false, true]) {
     if (hasLostDirectory) Deno.removeSync(`${path}/data/app-1`, { recursive: true });
     const program = new Program("sh", ["-c", `exec ${line}`], options);
