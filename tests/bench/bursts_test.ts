@@ -22,7 +22,7 @@ Deno.test("A failed put is a fault of a burst, and hides no change of order", ()
   ]);
 });
 
-heavy.test("The writer of each protocol returns a put's revision, or rejects", async () => {
+Deno.test("The writer of each protocol returns a put's revision, or rejects", heavy, async () => {
   await using site = new InProcessCluster();
   const node = await site.start();
   const kv = site.connect(node);

@@ -4,8 +4,9 @@ import { assert, assertEquals } from "@std/assert";
 import { HANDLER_MS, measure, PLACES } from "../../bench/busy_apps/measure.ts";
 import { BEFORE_RELEASE, needs } from "../support/needs.ts";
 
-needs(BEFORE_RELEASE).test(
-  "bench busy-apps measures each load on the thread and in a Worker",
+Deno.test(
+  "[system] bench busy-apps measures each load on the thread and in a Worker",
+  needs(BEFORE_RELEASE),
   async () => {
     for (const place of PLACES) {
       const { p90Ms, residentMiB } = await measure(place, 0.01);

@@ -7,8 +7,9 @@ import { ETCD } from "../../bench/compare/etcd_system.ts";
 import { InProcessCluster } from "../support/harness/in_process_cluster.ts";
 import { BEFORE_RELEASE, LINUX, needs } from "../support/needs.ts";
 
-needs(LINUX, ETCD, "node", BEFORE_RELEASE).test(
-  "Both libraries run each load and each job in Deno and in Node",
+Deno.test(
+  "[system] Both libraries run each load and each job in Deno and in Node",
+  needs(LINUX, ETCD, "node", BEFORE_RELEASE),
   async () => {
     const run = { rounds: 1, seconds: 0.01, node: "node", onStep: () => {} };
     const rows = [...await clientRows(run), ...await clientRows(run, PARTS.jobs)];
@@ -19,7 +20,7 @@ needs(LINUX, ETCD, "node", BEFORE_RELEASE).test(
   },
 );
 
-needs("node").test("A refused call fails its load, with the cause", async () => {
+Deno.test("[system] A refused call fails its load, with the cause", needs("node"), async () => {
   await using site = new InProcessCluster();
   const [directory, caFile] = [site.files.path, site.path("ca.crt")];
   await buildCaller(directory);

@@ -6,14 +6,18 @@ import { hasMissedAim, tableOf } from "../../bench/compare/table.ts";
 import { embeddedRows, remoteRows } from "../../bench/denokv/rounds.ts";
 import { BEFORE_RELEASE, LINUX, needs } from "../support/needs.ts";
 
-needs(LINUX, BEFORE_RELEASE).test("Each store runs each load beside Deno's own", async () => {
-  const run = { rounds: 1, seconds: 0.01, onStep: () => {} };
-  const rows = [...await embeddedRows(run), ...await remoteRows(run)];
-  assertEquals(rows.length, 13);
-  for (const { work, figures } of rows) {
-    assert(figures.RaftKV!.median > 0 && figures.Deno!.median > 0, work);
-  }
-});
+Deno.test(
+  "[system] Each store runs each load beside Deno's own",
+  needs(LINUX, BEFORE_RELEASE),
+  async () => {
+    const run = { rounds: 1, seconds: 0.01, onStep: () => {} };
+    const rows = [...await embeddedRows(run), ...await remoteRows(run)];
+    assertEquals(rows.length, 13);
+    for (const { work, figures } of rows) {
+      assert(figures.RaftKV!.median > 0 && figures.Deno!.median > 0, work);
+    }
+  },
+);
 
 Deno.test("A row that loses to Deno is shown, and its aim is a ratio to Deno", () => {
   const rates = new Samples();

@@ -89,8 +89,9 @@ Deno.test("The events of a fleet run in their order, with those that they depend
   assertEquals(options.events, ["start", "kill", "capacity", "overload"]);
 });
 
-needs(LINUX, BEFORE_RELEASE).test(
-  "The bench registers a fleet on slowed nodes, and leaves no file",
+Deno.test(
+  "[system] The bench registers a fleet on slowed nodes, and leaves no file",
+  needs(LINUX, BEFORE_RELEASE),
   async () => {
     using directory = new TemporaryDirectory();
     const flags = ["--runs=1", "--clients=ts", "--size=3", "--events=start", "--slow=90"];

@@ -12,7 +12,7 @@ import { BEFORE_RELEASE, needs, slow } from "../support/needs.ts";
 
 const FOLDER = `${CHECKOUT}/bench`;
 
-slow.test("Every benchmark loads, and has help", async () => {
+Deno.test("[system] Every benchmark loads, and has help", slow, async () => {
   const names = [...Deno.readDirSync(FOLDER)].map(({ name }) => name).filter((name) =>
     name.endsWith(".ts")
   );
@@ -28,8 +28,9 @@ slow.test("Every benchmark loads, and has help", async () => {
   }
 });
 
-needs(ETCD, BEFORE_RELEASE).test(
-  "The loads of documents reach RaftKV by both protocols, and etcd",
+Deno.test(
+  "[system] The loads of documents reach RaftKV by both protocols, and etcd",
+  needs(ETCD, BEFORE_RELEASE),
   async () => {
     await using site = new InProcessCluster();
     const shapes = SHAPES.slice(-2).map((shape) => ({ ...shape, warmUpRequests: 1 }));

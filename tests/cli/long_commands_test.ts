@@ -23,7 +23,7 @@ Deno.test("a watch reads its token file again when the token is refused", async 
   assertEquals([await running, shell.stderr.text], [0, ""]);
 });
 
-slow.test("watch, lock, elect and lease keep-alive note why they wait", async () => {
+Deno.test("[system] watch, lock, elect and lease keep-alive note why they wait", slow, async () => {
   await using site = new InProcessCluster();
   const node = await site.start();
   const { id } = await site.connect(node).lease({ ttl: 12 });

@@ -13,30 +13,34 @@ async function copyOf(path: string) {
 
 const DIGITS = "1285704473650888702";
 
-heavy.test("a client takes the values of another copy, which recognizes its errors", async () => {
-  const other: typeof own = await copyOf("mod.ts");
-  await using kv = await RaftKV.open({ timeoutMs: 60_000 });
-  await assertRejects(() => kv.increment("a", { max: 0 }), other.KvError);
-  await kv.put("a", other.rawJson(DIGITS));
-  await kv.put("b", [other.rawJson(DIGITS)]);
-  const { raw } = (await kv.get("a"))!;
-  await kv.txn().if(other.when("a").value("=", raw)).then(other.put("c", raw)).commit();
-  await kv.register("d", other.rawJson(DIGITS));
-  const stored = await Array.fromAsync(kv.list(), ({ raw }) => raw.json);
-  assertEquals(stored, [DIGITS, `[${DIGITS}]`, DIGITS, DIGITS]);
+Deno.test(
+  "a client takes the values of another copy, which recognizes its errors",
+  heavy,
+  async () => {
+    const other: typeof own = await copyOf("mod.ts");
+    await using kv = await RaftKV.open({ timeoutMs: 60_000 });
+    await assertRejects(() => kv.increment("a", { max: 0 }), other.KvError);
+    await kv.put("a", other.rawJson(DIGITS));
+    await kv.put("b", [other.rawJson(DIGITS)]);
+    const { raw } = (await kv.get("a"))!;
+    await kv.txn().if(other.when("a").value("=", raw)).then(other.put("c", raw)).commit();
+    await kv.register("d", other.rawJson(DIGITS));
+    const stored = await Array.fromAsync(kv.list(), ({ raw }) => raw.json);
+    assertEquals(stored, [DIGITS, `[${DIGITS}]`, DIGITS, DIGITS]);
 
-  class OwnError extends other.KvError {}
-  const detail = { code: "timeout", retryable: true, outcome: "unknown" } as const;
-  const classes = { ...other, OwnError };
-  const classesOf = (value: unknown) =>
-    (["KvError", "ClaimLostError", "SchemaError", "RawValue", "OwnError"] as const)
-      .filter((name) => value instanceof classes[name]);
-  assertEquals(classesOf(new own.KvError("", detail)), ["KvError"]);
-  assertEquals(classesOf(new own.ClaimLostError("", "paused")), ["KvError", "ClaimLostError"]);
-  assertEquals(classesOf(new own.SchemaError("", [])), ["SchemaError"]);
-  assertEquals(classesOf(new OwnError("", detail)), ["KvError", "OwnError"]);
-  assertEquals([null, undefined, "KvError", new Error()].flatMap(classesOf), []);
-});
+    class OwnError extends other.KvError {}
+    const detail = { code: "timeout", retryable: true, outcome: "unknown" } as const;
+    const classes = { ...other, OwnError };
+    const classesOf = (value: unknown) =>
+      (["KvError", "ClaimLostError", "SchemaError", "RawValue", "OwnError"] as const)
+        .filter((name) => value instanceof classes[name]);
+    assertEquals(classesOf(new own.KvError("", detail)), ["KvError"]);
+    assertEquals(classesOf(new own.ClaimLostError("", "paused")), ["KvError", "ClaimLostError"]);
+    assertEquals(classesOf(new own.SchemaError("", [])), ["SchemaError"]);
+    assertEquals(classesOf(new OwnError("", detail)), ["KvError", "OwnError"]);
+    assertEquals([null, undefined, "KvError", new Error()].flatMap(classesOf), []);
+  },
+);
 
 Deno.test("JSON that looks like a raw value is stored as it is", async () => {
   await using kv = await RaftKV.open({ timeoutMs: 60_000 });

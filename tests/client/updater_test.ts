@@ -27,21 +27,25 @@ function busyStore(time: VirtualTime) {
   return { entry, fetch };
 }
 
-slow.test("300 clients that update one key at the same time all succeed", async () => {
-  const time = new VirtualTime();
-  const { entry, fetch } = busyStore(time);
-  const options = {
-    endpoints: ["http://n1.test"],
-    discover: false,
-    timers: time,
-    random: pcg32(1),
-  };
-  const clients = Array.from(
-    { length: 300 },
-    () => connect({ ...options, fetch, fetchOnce: fetch }),
-  );
-  await time.run(
-    Promise.all(clients.map((kv) => kv.update("k", (found) => Number(found?.value) + 1))),
-  );
-  assertEquals(entry.value, 300);
-});
+Deno.test(
+  "[system] 300 clients that update one key at the same time all succeed",
+  slow,
+  async () => {
+    const time = new VirtualTime();
+    const { entry, fetch } = busyStore(time);
+    const options = {
+      endpoints: ["http://n1.test"],
+      discover: false,
+      timers: time,
+      random: pcg32(1),
+    };
+    const clients = Array.from(
+      { length: 300 },
+      () => connect({ ...options, fetch, fetchOnce: fetch }),
+    );
+    await time.run(
+      Promise.all(clients.map((kv) => kv.update("k", (found) => Number(found?.value) + 1))),
+    );
+    assertEquals(entry.value, 300);
+  },
+);

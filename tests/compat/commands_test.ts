@@ -32,7 +32,7 @@ for (const release of RELEASES) {
     for (const line of lines.trimEnd().split("\n")) await parseCommandLine(line);
   });
 
-  heavy.test(`commands end and print as in ${release}, and may tell more`, async () => {
+  Deno.test(`commands end and print as in ${release}, and may tell more`, heavy, async () => {
     const recorded = await Deno.readTextFile(promisedBy(release, "commands.ndjson"));
     const hasOldImport = isBefore(release, FOURTH_RELEASE);
     const all = readNotedCommands(hasOldImport ? corrected(recorded) : recorded);

@@ -24,44 +24,52 @@ const MEMBERS = ["n1", "n2", "n4"];
 for (const format of GOLDEN_SETS) {
   const set = new URL(`${format}/`, GOLDEN);
   // Each set takes seconds of several processes.
-  const { test } = format.endsWith(RELEASES.at(-1)!) ? heavy : slow;
+  const options = format.endsWith(RELEASES.at(-1)!) ? heavy : slow;
 
-  test(`${format}: three members' directories go on as the cluster that they were`, async () => {
-    using _ports = await goldenPorts();
-    await using nodes = new Nodes();
-    for (const member of MEMBERS) {
-      const dataDir = `${nodes.directory}/${member}`;
-      await unpack(fileURLToPath(new URL(member, set)), dataDir);
-      const port = GOLDEN_PORTS[Number(member.slice(1))];
-      nodes.start({ id: member, url: `http://127.0.0.1:${port}`, dataDir, origin: [] });
-    }
-    await assertAllThere(nodes, { set, isNoted: () => true });
-  });
+  Deno.test(
+    options.prefix + `${format}: three members' directories go on as the cluster that they were`,
+    options,
+    async () => {
+      using _ports = await goldenPorts();
+      await using nodes = new Nodes();
+      for (const member of MEMBERS) {
+        const dataDir = `${nodes.directory}/${member}`;
+        await unpack(fileURLToPath(new URL(member, set)), dataDir);
+        const port = GOLDEN_PORTS[Number(member.slice(1))];
+        nodes.start({ id: member, url: `http://127.0.0.1:${port}`, dataDir, origin: [] });
+      }
+      await assertAllThere(nodes, { set, isNoted: () => true });
+    },
+  );
 
-  test(`${format}: a backup begins a new cluster with all that was in it`, async () => {
-    using ports = new Ports();
-    await using nodes = new Nodes();
-    const backup = `${nodes.directory}/backup`;
-    await unpackFile(fileURLToPath(new URL("backup.gz", set)), backup);
-    // The number of members does not depend on the format.
-    const count = format === GOLDEN_SETS[0] ? 3 : 1;
-    const urls = ports.numbers.slice(0, count).map((port) => `http://127.0.0.1:${port}`);
-    const members = urls.map((url, index) => `m${index + 1}=${url}`).join(",");
-    for (const [index, url] of urls.entries()) {
-      const id = `m${index + 1}`;
-      const dataDir = `${nodes.directory}/${id}`;
-      const origin = ["--id", id, "--cluster", members];
-      const args = ["snapshot", "restore", backup, "--data", dataDir, ...origin];
-      const { code, stderr } = await raftkv(args);
-      assertEquals(code, 0, stderr);
-      assertMatch(stderr, /^note: the last revision kept is \d+/);
-      nodes.start({ id, url, dataDir, origin });
-    }
-    // The members and the cluster are new; the revisions continue, without a history.
-    const isNoted = ({ question: { path } }: Noted) =>
-      !path.startsWith("/cluster/") && !path.includes("revision=");
-    await assertAllThere(nodes, { set, isNoted, passing: ["revision", "raftkv-revision"] });
-  });
+  Deno.test(
+    options.prefix + `${format}: a backup begins a new cluster with all that was in it`,
+    options,
+    async () => {
+      using ports = new Ports();
+      await using nodes = new Nodes();
+      const backup = `${nodes.directory}/backup`;
+      await unpackFile(fileURLToPath(new URL("backup.gz", set)), backup);
+      // The number of members does not depend on the format.
+      const count = format === GOLDEN_SETS[0] ? 3 : 1;
+      const urls = ports.numbers.slice(0, count).map((port) => `http://127.0.0.1:${port}`);
+      const members = urls.map((url, index) => `m${index + 1}=${url}`).join(",");
+      for (const [index, url] of urls.entries()) {
+        const id = `m${index + 1}`;
+        const dataDir = `${nodes.directory}/${id}`;
+        const origin = ["--id", id, "--cluster", members];
+        const args = ["snapshot", "restore", backup, "--data", dataDir, ...origin];
+        const { code, stderr } = await raftkv(args);
+        assertEquals(code, 0, stderr);
+        assertMatch(stderr, /^note: the last revision kept is \d+/);
+        nodes.start({ id, url, dataDir, origin });
+      }
+      // The members and the cluster are new; the revisions continue, without a history.
+      const isNoted = ({ question: { path } }: Noted) =>
+        !path.startsWith("/cluster/") && !path.includes("revision=");
+      await assertAllThere(nodes, { set, isNoted, passing: ["revision", "raftkv-revision"] });
+    },
+  );
 }
 
 /** Nodes in processes, whose directories are removed with the test. */

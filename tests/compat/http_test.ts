@@ -30,7 +30,7 @@ const PASSING = [
 ];
 
 for (const release of RELEASES) {
-  heavy.test(`every route answers as ${release} did, and may tell more`, async () => {
+  Deno.test(`every route answers as ${release} did, and may tell more`, heavy, async () => {
     const text = await Deno.readTextFile(promisedBy(release, "http.ndjson"));
     const all = readNoted(text);
     assertGreater(all.length, 80);

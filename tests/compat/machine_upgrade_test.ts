@@ -75,8 +75,9 @@ class OldProgram implements AsyncDisposable {
 /** Three such commands make a snapshot due. */
 const LARGE = "x".repeat(400_000);
 
-needs(historyOf(THIRD_RELEASE)).test(
-  "a machine's cluster is upgraded node by node under writes, and then refuses the old release",
+Deno.test(
+  "[system] a machine's cluster is upgraded node by node under writes, and then refuses the old release",
+  needs(historyOf(THIRD_RELEASE)),
   () => withRelease(THIRD_RELEASE, ({ directory }) => upgradeFrom(directory)),
 );
 

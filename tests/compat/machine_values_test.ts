@@ -86,8 +86,9 @@ async function outputIn(cwd: string | URL): Promise<string> {
   return stdout;
 }
 
-needs(historyOf(FOURTH_RELEASE)).test(
-  "an earlier release writes the same snapshots, and gives each entry the same effect",
+Deno.test(
+  "[system] an earlier release writes the same snapshots, and gives each entry the same effect",
+  needs(historyOf(FOURTH_RELEASE)),
   () =>
     withRelease(FOURTH_RELEASE, async ({ directory }) => {
       compareCodecs(await import(pathToFileURL(`${directory}/core/machine/tagged_json.ts`).href));

@@ -11,13 +11,17 @@ const PAGES = ["docs/monitoring.md", "docs/reference.md"];
 
 // The first release has no metrics.
 for (const release of RELEASES.slice(1)) {
-  needs(historyOf(release)).test(`the metrics of ${release} are still served`, async () => {
-    const args = ["-C", CHECKOUT, "grep", "-h", "_", release, "--", ...PAGES];
-    const promised = metricsListedIn(await runOrThrow("git", args));
-    assertGreater(promised.size, 20);
-    const served = metricsListedIn(Deno.readTextFileSync(`${CHECKOUT}docs/reference.md`));
-    assertEquals([...promised.difference(served)], []);
-  });
+  Deno.test(
+    `[system] the metrics of ${release} are still served`,
+    needs(historyOf(release)),
+    async () => {
+      const args = ["-C", CHECKOUT, "grep", "-h", "_", release, "--", ...PAGES];
+      const promised = metricsListedIn(await runOrThrow("git", args));
+      assertGreater(promised.size, 20);
+      const served = metricsListedIn(Deno.readTextFileSync(`${CHECKOUT}docs/reference.md`));
+      assertEquals([...promised.difference(served)], []);
+    },
+  );
 }
 
 /** Returns the metrics with which the rows of a table or the items of a list begin. */

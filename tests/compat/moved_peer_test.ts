@@ -8,8 +8,9 @@ import { until } from "../support/harness/until.ts";
 import { FIRST_RELEASE, historyOf, withRelease } from "./release.ts";
 import { needs } from "../support/needs.ts";
 
-needs(historyOf(FIRST_RELEASE)).test(
-  "a node that moves is found by peers of the first release, though its id is the greatest",
+Deno.test(
+  "[system] a node that moves is found by peers of the first release, though its id is the greatest",
+  needs(historyOf(FIRST_RELEASE)),
   () => withRelease(FIRST_RELEASE, ({ main }) => move(main)),
 );
 

@@ -13,8 +13,9 @@ import { Cluster } from "../support/harness/processes/cluster.ts";
 import { needs } from "../support/needs.ts";
 import { EIGHTH_RELEASE, historyOf, withRelease } from "./release.ts";
 
-needs(historyOf(EIGHTH_RELEASE)).test(
-  `the contract, Deno KV and its queue work at nodes of ${EIGHTH_RELEASE}`,
+Deno.test(
+  `[system] the contract, Deno KV and its queue work at nodes of ${EIGHTH_RELEASE}`,
+  needs(historyOf(EIGHTH_RELEASE)),
   (t) =>
     withRelease(EIGHTH_RELEASE, async ({ main }) => {
       await using cluster = await Cluster.startSteady([], { main });

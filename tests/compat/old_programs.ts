@@ -4,8 +4,7 @@
 
 import { fileURLToPath } from "node:url";
 import { assert, assertMatch } from "@std/assert";
-import { historyOf, withRelease } from "./release.ts";
-import { needs } from "../support/needs.ts";
+import { withRelease } from "./release.ts";
 import { Cluster } from "../support/harness/processes/cluster.ts";
 import { runOrThrow } from "../../tools/run.ts";
 
@@ -29,40 +28,32 @@ const PROGRAM = `
   console.log(CASES.length);
 `;
 
-/** Registers a test of the programs of a release that is too old for `old_tests/`. */
-export function testProgramsOf(release: string): void {
-  needs(historyOf(release)).test(
-    `programs that were written for ${release} need no change`,
-    () =>
-      withRelease(release, async ({ directory }) => {
-        // Without this, `@raftkv/client` is the package of this checkout.
-        await Deno.remove(`${directory}/deno.json`);
-        const examples = Array.from(Deno.readDirSync(`${directory}/examples`), ({ name }) => name)
-          .filter((name) => name.endsWith(".ts")).map((name) => `examples/${name}`);
-        assert(examples.length > 5);
-        const flags = ["--quiet", "--config", CONFIG];
-        await deno(directory, ["check", ...flags, ...examples, CASES]);
-        const tests = ["tests/client/contract/doors_test.ts", "tests/embed"];
-        await expectOptionNames(`${directory}/${tests[1]}/raftkv_test.ts`);
-        const output = await deno(directory, ["test", ...flags, "--no-check", "-A", ...tests]);
-        assertMatch(output, /\| \d{2,} passed/);
-      }),
-  );
+/** Checks the programs of a release that is too old for `old_tests/`. */
+export function checkProgramsOf(release: string): Promise<void> {
+  return withRelease(release, async ({ directory }) => {
+    // Without this, `@raftkv/client` is the package of this checkout.
+    await Deno.remove(`${directory}/deno.json`);
+    const examples = Array.from(Deno.readDirSync(`${directory}/examples`), ({ name }) => name)
+      .filter((name) => name.endsWith(".ts")).map((name) => `examples/${name}`);
+    assert(examples.length > 5);
+    const flags = ["--quiet", "--config", CONFIG];
+    await deno(directory, ["check", ...flags, ...examples, CASES]);
+    const tests = ["tests/client/contract/doors_test.ts", "tests/embed"];
+    await expectOptionNames(`${directory}/${tests[1]}/raftkv_test.ts`);
+    const output = await deno(directory, ["test", ...flags, "--no-check", "-A", ...tests]);
+    assertMatch(output, /\| \d{2,} passed/);
+  });
 }
 
-/** Registers a test of the client of a release. */
-export function testClientOf(release: string): void {
-  needs(historyOf(release)).test(
-    `the client of ${release} does all it did at a node of today`,
-    () =>
-      withRelease(release, async ({ directory }) => {
-        await using cluster = await Cluster.start([], { size: 1 });
-        const node = await cluster.leader();
-        await Deno.writeTextFile(`${directory}/program.ts`, PROGRAM);
-        const args = ["run", "--quiet", "--no-check", "--allow-all", "program.ts", node.url];
-        assert(Number(await deno(directory, args)) > 10);
-      }),
-  );
+/** Checks the client of a release. */
+export function checkClientOf(release: string): Promise<void> {
+  return withRelease(release, async ({ directory }) => {
+    await using cluster = await Cluster.start([], { size: 1 });
+    const node = await cluster.leader();
+    await Deno.writeTextFile(`${directory}/program.ts`, PROGRAM);
+    const args = ["run", "--quiet", "--no-check", "--allow-all", "program.ts", node.url];
+    assert(Number(await deno(directory, args)) > 10);
+  });
 }
 
 /** The text of a message is no promise: an error of `RaftKV.open` names the option, not its flag. */

@@ -22,8 +22,9 @@ await kv.close();
 console.log(got.map((value) => typeof value).sort().join());
 `;
 
-needs(historyOf(THIRD_RELEASE)).test(
-  "messages that a listener of the last release has given up are shown, and reach one again",
+Deno.test(
+  "[system] messages that a listener of the last release has given up are shown, and reach one again",
+  needs(historyOf(THIRD_RELEASE)),
   () =>
     withRelease(THIRD_RELEASE, ({ directory }) =>
       withNode(async ({ env, command }) => {

@@ -16,8 +16,9 @@ const SMALL_LOG = ["--snapshot-log-bytes-min", "30000"];
 
 for (const release of RELEASES) {
   const isInGate = release === RELEASES[0] || release === RELEASES.at(-1);
-  needs(historyOf(release), ...isInGate ? [] : [BEFORE_RELEASE]).test(
-    `nodes of ${release} are upgraded one by one, and no write is lost or done twice`,
+  Deno.test(
+    `[system] nodes of ${release} are upgraded one by one, and no write is lost or done twice`,
+    needs(historyOf(release), ...isInGate ? [] : [BEFORE_RELEASE]),
     () => withRelease(release, ({ main }) => upgrade(main, release)),
   );
 }

@@ -15,8 +15,9 @@ const SMALL = ["--memory-share", `${400 * MIB}`];
 const VALUE = "v".repeat(MIB / 2);
 
 for (const release of RELEASES) {
-  needs(historyOf(release), ...release === RELEASES[0] ? [] : [BEFORE_RELEASE]).test(
-    `a store of ${release} that exceeds the new default quota takes writes throughout the upgrade`,
+  Deno.test(
+    `[system] a store of ${release} that exceeds the new default quota takes writes throughout the upgrade`,
+    needs(historyOf(release), ...release === RELEASES[0] ? [] : [BEFORE_RELEASE]),
     () => withRelease(release, ({ main }) => upgrade(main)),
   );
 }

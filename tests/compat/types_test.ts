@@ -10,39 +10,43 @@ import { type Misfit, misfitsOf } from "./types/comparison.ts";
 import { compile } from "./types/compiler.ts";
 import { type Exception, EXCEPTIONS } from "./types/exceptions.ts";
 
-needs(...RELEASES.map(historyOf)).test("the types of earlier releases fit today's", async (t) => {
-  const today = readTree(new URL("../../", import.meta.url));
-  const compilation = await compile([...await readReleases(), today]);
-  const apiOf = (release: string) => compilation.apis[RELEASES.indexOf(release)]!;
-  const now = compilation.apis.at(-1)!;
+Deno.test(
+  "[system] the types of earlier releases fit today's",
+  needs(...RELEASES.map(historyOf)),
+  async (t) => {
+    const today = readTree(new URL("../../", import.meta.url));
+    const compilation = await compile([...await readReleases(), today]);
+    const apiOf = (release: string) => compilation.apis[RELEASES.indexOf(release)]!;
+    const now = compilation.apis.at(-1)!;
 
-  for (const [at, release] of RELEASES.entries()) {
-    await t.step(release, () => {
-      assertGreater(apiOf(release).size, 900);
-      const misfits = misfitsOf(compilation, { old: apiOf(release), now });
-      const found = misfits.map(labelOf);
-      const allowed = EXCEPTIONS.filter((each) => RELEASES.indexOf(each.release) >= at).flatMap(
-        labelsOf,
-      );
-      const expected = EXCEPTIONS.filter((each) => each.release === release).flatMap(labelsOf);
-      assertEquals({
-        misfits: misfits.filter((misfit) => !allowed.includes(labelOf(misfit))),
-        staleExceptions: expected.filter((label) => !found.includes(label)),
-      }, { misfits: [], staleExceptions: [] });
+    for (const [at, release] of RELEASES.entries()) {
+      await t.step(release, () => {
+        assertGreater(apiOf(release).size, 900);
+        const misfits = misfitsOf(compilation, { old: apiOf(release), now });
+        const found = misfits.map(labelOf);
+        const allowed = EXCEPTIONS.filter((each) => RELEASES.indexOf(each.release) >= at).flatMap(
+          labelsOf,
+        );
+        const expected = EXCEPTIONS.filter((each) => each.release === release).flatMap(labelsOf);
+        assertEquals({
+          misfits: misfits.filter((misfit) => !allowed.includes(labelOf(misfit))),
+          staleExceptions: expected.filter((label) => !found.includes(label)),
+        }, { misfits: [], staleExceptions: [] });
+      });
+    }
+
+    await t.step(`the comparison finds the types that ${FOURTH_RELEASE} changed`, () => {
+      const apis = { old: apiOf(THIRD_RELEASE), now: apiOf(FOURTH_RELEASE) };
+      assertArrayIncludes(misfitsOf(compilation, apis).map(labelOf), [
+        "supply ApplyContext.version",
+        "supply DenoKv.listenQueue",
+        "read RunningNode.app",
+        "read OpenOptions.settings",
+        "supply ReplicatedStateMachine.version",
+      ]);
     });
-  }
-
-  await t.step(`the comparison finds the types that ${FOURTH_RELEASE} changed`, () => {
-    const apis = { old: apiOf(THIRD_RELEASE), now: apiOf(FOURTH_RELEASE) };
-    assertArrayIncludes(misfitsOf(compilation, apis).map(labelOf), [
-      "supply ApplyContext.version",
-      "supply DenoKv.listenQueue",
-      "read RunningNode.app",
-      "read OpenOptions.settings",
-      "supply ReplicatedStateMachine.version",
-    ]);
-  });
-});
+  },
+);
 
 async function readReleases(): Promise<Tree[]> {
   const trees: Tree[] = [];

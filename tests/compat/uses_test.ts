@@ -40,7 +40,7 @@ import { heavy } from "../support/heavy.ts";
 const N1 = "n1" as NodeId;
 const N2 = "n2" as NodeId;
 
-heavy.test("client: keys, with every option and every field of the answers", async () => {
+Deno.test("client: keys, with every option and every field of the answers", heavy, async () => {
   await using kv = await RaftKV.open();
   const written: {
     key: string;
@@ -211,7 +211,7 @@ Deno.test("storage and transport: a log that survives a crash, and two nodes in 
   for (const each of [one, two]) each.close();
 });
 
-heavy.test("sim: a seed is run", async () => {
+Deno.test("sim: a seed is run", heavy, async () => {
   const report = await runSeed(1, { workload: KV, stormMsMax: 500 });
   assertEquals([report.seed, report.violation, report.answered > 0], [1, null, true]);
 });

@@ -15,28 +15,22 @@ import { ask } from "./noted.ts";
 import {
   clusterVersionOf,
   FOURTH_RELEASE,
-  historyOf,
   isBefore,
   RELEASES,
   THIRD_RELEASE,
   withRelease,
 } from "./release.ts";
-import { needs } from "../support/needs.ts";
 
 /** The releases that do not know the latest cluster version, oldest first. */
 export const OUTDATED_RELEASES: readonly string[] = RELEASES
   .filter((commit) => clusterVersionOf(commit) < STATE_VERSIONS.latest);
 
-/** Registers a test that gets the program of a release. */
-export function testWith(
+/** Runs a check that gets the program of a release. */
+export function withProgramOf(
   commit: string,
-  name: string,
-  fn: (main: string, commit: string) => Promise<void>,
-): void {
-  needs(historyOf(commit)).test(
-    `${commit}: ${name}`,
-    () => withRelease(commit, ({ main }) => fn(main, commit)),
-  );
+  check: (main: string, commit: string) => Promise<void>,
+): Promise<void> {
+  return withRelease(commit, ({ main }) => check(main, commit));
 }
 
 /** Returns the flags that keep the way back to a release open. */

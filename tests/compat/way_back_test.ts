@@ -1,10 +1,14 @@
 // The last release of an older cluster version on a directory of today's.
 // tests/long has the other releases, and clusters.
 
-import { OUTDATED_RELEASES, rollBack, testWith } from "./way_back.ts";
+import { OUTDATED_RELEASES, rollBack, withProgramOf } from "./way_back.ts";
+import { needs } from "../support/needs.ts";
+import { historyOf } from "./release.ts";
 
-testWith(
-  OUTDATED_RELEASES.at(-1)!,
-  "a directory opens until the upgrade, and is then refused unchanged",
-  rollBack,
+const release = OUTDATED_RELEASES.at(-1)!;
+
+Deno.test(
+  `[system] ${release}: a directory opens until the upgrade, and is then refused unchanged`,
+  needs(historyOf(release)),
+  () => withProgramOf(release, rollBack),
 );

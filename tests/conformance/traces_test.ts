@@ -6,7 +6,7 @@ import { caseOf, TRACE_CHECKS } from "./checks.ts";
 import type { TraceJob } from "./trace_worker.ts";
 import { TRANSPORTS } from "./transports.ts";
 
-heavy.test("the spans of a node have the right parent on every transport", async (t) => {
+Deno.test("the spans of a node have the right parent on every transport", heavy, async (t) => {
   const worker = new Worker(new URL("./trace_worker.ts", import.meta.url), { type: "module" });
   try {
     for (const [transport, each] of TRANSPORTS.entries()) {

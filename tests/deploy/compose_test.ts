@@ -38,65 +38,81 @@ Deno.test("the image has the Deno that the tests are run with", () => {
   assert(tests !== undefined);
 });
 
-needs("docker-compose").test("Compose accepts both files, and each node heals", async () => {
-  for (const file of Object.values(FILES)) {
-    // A warning would spoil the JSON.
-    const { services } = JSON.parse(
-      await shell(`docker-compose -f ${file} config --format json`, CHECKOUT),
-    );
-    for (const name of ["n1", "n2", "n3"]) {
-      assertEquals(services[name].environment, readServices(file)[name]!.environment);
-      assertEquals(services[name].environment.RAFTKV_HEAL, "on");
-      assertEquals(services[name].environment.RAFTKV_MEMORY_SHARE, "1/3");
+Deno.test(
+  "[system] Compose accepts both files, and each node heals",
+  needs("docker-compose"),
+  async () => {
+    for (const file of Object.values(FILES)) {
+      // A warning would spoil the JSON.
+      const { services } = JSON.parse(
+        await shell(`docker-compose -f ${file} config --format json`, CHECKOUT),
+      );
+      for (const name of ["n1", "n2", "n3"]) {
+        assertEquals(services[name].environment, readServices(file)[name]!.environment);
+        assertEquals(services[name].environment.RAFTKV_HEAL, "on");
+        assertEquals(services[name].environment.RAFTKV_MEMORY_SHARE, "1/3");
+      }
     }
-  }
-});
+  },
+);
 
-needs("docker-compose").test("the volumes keep their names in a folder of any name", async () => {
-  using directory = new TemporaryDirectory();
-  for (const file of Object.values(FILES)) {
-    cpSync(CHECKOUT + file, `${directory.path}/${file}`);
-  }
-  const volumes = {
-    "docker-compose": "raftkv_n1",
-    "docker-compose -f compose.yaml": "raftkv_n1",
-    "docker-compose -p mine": "mine_n1",
-    "cd deploy && docker-compose": "raftkv-closed_n1",
-    "docker-compose -f deploy/compose.yaml": "raftkv-closed_n1",
-    "cd deploy && docker-compose -f ../compose.yaml": "raftkv_n1",
-    "docker-compose --env-file /dev/null": "raftkv_n1",
-    "docker-compose -f deploy/compose.yaml --project-directory .": "raftkv-closed_n1",
-    "COMPOSE_PROJECT_NAME=mine docker-compose": "mine_n1",
-    "COMPOSE_FILE=deploy/compose.yaml docker-compose": "raftkv-closed_n1",
-    "COMPOSE_FILE=deploy/compose.yaml docker-compose -p mine": "mine_n1",
-  };
-  for (const [command, name] of Object.entries(volumes)) {
-    const config = JSON.parse(await shell(`${command} config --format json`, directory.path));
-    assertEquals(config.volumes.n1.name, name, command);
-  }
-});
-
-needs("docker-compose").test("Compose removes only the cluster of its file", async () => {
-  for (const [project, file] of Object.entries(FILES)) {
-    const commands = [
-      `cd ${dirname(file)} && docker-compose`,
-      `docker-compose -f ${file}`,
-      `COMPOSE_FILE=${file} docker-compose`,
-      `cd deploy && COMPOSE_FILE=../${file} docker-compose`,
-      `COMPOSE_FILE=${oldFileOf(project)} docker-compose`,
-    ];
-    for (const command of commands) {
-      assertEquals(await projectsRemovedBy(command), [project], command);
+Deno.test(
+  "[system] the volumes keep their names in a folder of any name",
+  needs("docker-compose"),
+  async () => {
+    using directory = new TemporaryDirectory();
+    for (const file of Object.values(FILES)) {
+      cpSync(CHECKOUT + file, `${directory.path}/${file}`);
     }
-  }
-});
+    const volumes = {
+      "docker-compose": "raftkv_n1",
+      "docker-compose -f compose.yaml": "raftkv_n1",
+      "docker-compose -p mine": "mine_n1",
+      "cd deploy && docker-compose": "raftkv-closed_n1",
+      "docker-compose -f deploy/compose.yaml": "raftkv-closed_n1",
+      "cd deploy && docker-compose -f ../compose.yaml": "raftkv_n1",
+      "docker-compose --env-file /dev/null": "raftkv_n1",
+      "docker-compose -f deploy/compose.yaml --project-directory .": "raftkv-closed_n1",
+      "COMPOSE_PROJECT_NAME=mine docker-compose": "mine_n1",
+      "COMPOSE_FILE=deploy/compose.yaml docker-compose": "raftkv-closed_n1",
+      "COMPOSE_FILE=deploy/compose.yaml docker-compose -p mine": "mine_n1",
+    };
+    for (const [command, name] of Object.entries(volumes)) {
+      const config = JSON.parse(await shell(`${command} config --format json`, directory.path));
+      assertEquals(config.volumes.n1.name, name, command);
+    }
+  },
+);
 
-needs("docker-compose1.29").test("docker-compose 1.29 accepts both files", async () => {
-  for (const file of Object.keys(FILES).map(oldFileOf)) {
-    const config = await shell(`COMPOSE_FILE=${file} docker-compose1.29 config`, CHECKOUT);
-    assertStringIncludes(config, `context: ${Deno.realPathSync(CHECKOUT)}\n`);
-  }
-});
+Deno.test(
+  "[system] Compose removes only the cluster of its file",
+  needs("docker-compose"),
+  async () => {
+    for (const [project, file] of Object.entries(FILES)) {
+      const commands = [
+        `cd ${dirname(file)} && docker-compose`,
+        `docker-compose -f ${file}`,
+        `COMPOSE_FILE=${file} docker-compose`,
+        `cd deploy && COMPOSE_FILE=../${file} docker-compose`,
+        `COMPOSE_FILE=${oldFileOf(project)} docker-compose`,
+      ];
+      for (const command of commands) {
+        assertEquals(await projectsRemovedBy(command), [project], command);
+      }
+    }
+  },
+);
+
+Deno.test(
+  "[system] docker-compose 1.29 accepts both files",
+  needs("docker-compose1.29"),
+  async () => {
+    for (const file of Object.keys(FILES).map(oldFileOf)) {
+      const config = await shell(`COMPOSE_FILE=${file} docker-compose1.29 config`, CHECKOUT);
+      assertStringIncludes(config, `context: ${Deno.realPathSync(CHECKOUT)}\n`);
+    }
+  },
+);
 
 Deno.test("the files for docker-compose 1.29 differ only in their head and their way to the root", () => {
   const bodyOf = (file: string) => read(file).split("\nx-node:")[1]!;
@@ -106,7 +122,7 @@ Deno.test("the files for docker-compose 1.29 differ only in their head and their
   }
 });
 
-needs(NETWORK_NAMESPACES).test("three nodes of the image", async (t) => {
+Deno.test("[system] three nodes of the image", needs(NETWORK_NAMESPACES), async (t) => {
   using directory = new TemporaryDirectory();
   // Other users must be able to enter it.
   Deno.chmodSync(directory.path, 0o755);

@@ -7,14 +7,16 @@ import { NETWORK_NAMESPACES, runScenario } from "./namespaces.ts";
 
 // The gate has time for one drill. A run of all of them includes it.
 if (BEFORE_RELEASE.whyMissing !== null) {
-  needs(NETWORK_NAMESPACES).test(
-    "a cluster that has lost all volumes is restored by the manual's lines",
+  Deno.test(
+    "[system] a cluster that has lost all volumes is restored by the manual's lines",
+    needs(NETWORK_NAMESPACES),
     () => runDrills("allVolumes"),
   );
 }
 
-needs(NETWORK_NAMESPACES, BEFORE_RELEASE).test(
-  "each drill succeeds by the manual's lines, under load",
+Deno.test(
+  "[system] each drill succeeds by the manual's lines, under load",
+  needs(NETWORK_NAMESPACES, BEFORE_RELEASE),
   () => runDrills(Deno.env.get("DRILL")),
 );
 

@@ -22,8 +22,9 @@ function withoutContainers(block: string): string {
   return block.split("\n").filter((line) => !/ (?:exec|logs|rollout) /.test(line)).join("\n");
 }
 
-needs("kubectl", ...PROGRAMS).test(
-  "Kubernetes accepts the manifest and the manual's lines",
+Deno.test(
+  "[system] Kubernetes accepts the manifest and the manual's lines",
+  needs("kubectl", ...PROGRAMS),
   async () => {
     using directory = new TemporaryDirectory();
     await using servers = await Servers.start({ size: 1, hasTls: true });

@@ -112,7 +112,7 @@ async function writeAfterRestarts(front: Front): Promise<void> {
 }
 
 for (const [name, { program, path, start }] of Object.entries(PROXIES)) {
-  needs(program).test(`everything works behind ${name}`, async (t) => {
+  Deno.test(`[system] everything works behind ${name}`, needs(program), async (t) => {
     // Traefik responds with 503 after a health check during an election, and etcdctl repeats no write.
     await using site = new InProcessCluster({ ...STEADY, security: "tls" });
     await startSteady(site);
@@ -124,10 +124,10 @@ for (const [name, { program, path, start }] of Object.entries(PROXIES)) {
 
     await t.step("keys and watches over a WebSocket", () => useKeysAndWatches(front, {}));
     await t.step("the same over HTTP", () => useKeysAndWatches(front, { webSocket: false }));
-    await needs(ETCDCTL).step(t, "etcd's API over gRPC", () => useGrpc(front));
+    await t.step({ ...needs(ETCDCTL).step("etcd's API over gRPC"), fn: () => useGrpc(front) });
     await t.step("a backup, and health", () => saveBackup(front));
     await t.step("Deno.openKv", () => useDenoKv(front));
-    await needs("chromium").step(t, "the dashboard", () => useDashboard(front));
+    await t.step({ ...needs("chromium").step("the dashboard"), fn: () => useDashboard(front) });
     await t.step("writes while a node is down", () => writeWithoutNode(front));
     if (program === "nginx") await t.step("writes after restarts", () => writeAfterRestarts(front));
   });

@@ -2,8 +2,9 @@ import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { needs } from "../support/needs.ts";
 import { NETWORK_NAMESPACES, runScenario } from "./namespaces.ts";
 
-needs(NETWORK_NAMESPACES).test(
-  "a cluster is founded, and heals, while each lookup takes 5 s",
+Deno.test(
+  "[system] a cluster is founded, and heals, while each lookup takes 5 s",
+  needs(NETWORK_NAMESPACES),
   async () => {
     using directory = new TemporaryDirectory();
     await runScenario(new URL("./slow_dns_scenario.ts", import.meta.url), directory.path);

@@ -40,7 +40,7 @@ const GUARANTEES: Readonly<Record<string, string>> = {
 const TESTS: readonly string[] = [...TREE].flatMap(([path, source]) => {
   if (!path.startsWith("tests/") || path === "tests/docs/claims_test.ts") return [];
   const calls = source.matchAll(
-    /(?:\.test|rules?)\(\s*(?:\{\s*name:\s*)?(["`])((?:(?!\1)[^])*)\1/g,
+    /(?:\.test|rules)\(\s*(?:\{\s*name:\s*)?(["`])((?:(?!\1)[^])*)\1/g,
   );
   return [...calls].map(([, , name = ""]) => name);
 });

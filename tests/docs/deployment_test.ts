@@ -16,7 +16,7 @@ Deno.test("the unit restarts a node after those exit codes after which that help
   assertEquals(codes.split(" ").map(Number), [EXIT.usage, ...BEYOND_RESTART]);
 });
 
-needs("systemd-analyze").test("systemd finds no fault in the unit", async () => {
+Deno.test("[system] systemd finds no fault in the unit", needs("systemd-analyze"), async () => {
   using directory = new TemporaryDirectory();
   // The program must exist.
   const unit = UNIT.replace("/usr/local/bin/raftkv", `"${CHECKOUT}deploy/raftkv"`);
@@ -27,8 +27,9 @@ needs("systemd-analyze").test("systemd finds no fault in the unit", async () => 
   assertEquals(output.split("\n").filter((line) => line.includes("raftkv")), []);
 });
 
-needs(NETWORK_NAMESPACES).test(
-  "the manual's cluster starts closed, and changes all credentials under load",
+Deno.test(
+  "[system] the manual's cluster starts closed, and changes all credentials under load",
+  needs(NETWORK_NAMESPACES),
   async () => {
     using directory = new TemporaryDirectory();
     const manual: Manual = {

@@ -61,17 +61,24 @@ Deno.test("what a sentence says of raftkv, the program knows", async () => {
   assertEquals(wrong, []);
 });
 
-needs("bash", "curl").test("every block of the documents does what is said of it", async (t) => {
-  await using stage = await DocumentsStage.open();
-  for (const block of of("ts")) await t.step(block.place, () => runProgram(stage, block));
-  for (const language of ["python", "go"] as const) {
-    const runner = RUNNERS[language];
-    for (const block of of(language)) {
-      await needs(runner.program).step(t, block.place, () => runProgram(stage, block));
+Deno.test(
+  "[system] every block of the documents does what is said of it",
+  needs("bash", "curl"),
+  async (t) => {
+    await using stage = await DocumentsStage.open();
+    for (const block of of("ts")) await t.step(block.place, () => runProgram(stage, block));
+    for (const language of ["python", "go"] as const) {
+      const runner = RUNNERS[language];
+      for (const block of of(language)) {
+        await t.step({
+          ...needs(runner.program).step(block.place),
+          fn: () => runProgram(stage, block),
+        });
+      }
     }
-  }
-  for (const block of of("sh")) await t.step(block.place, () => runCommands(stage, block));
-});
+    for (const block of of("sh")) await t.step(block.place, () => runCommands(stage, block));
+  },
+);
 
 function runProgram(stage: DocumentsStage, block: Block): Promise<void> {
   const { document, language, text } = block;

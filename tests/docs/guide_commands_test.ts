@@ -105,20 +105,39 @@ Deno.test("a test runs each block of commands in the README and the guides", () 
   for (const { by } of ELSEWHERE) assertStringIncludes(read(by.file), by.says);
 });
 
-needs("bash").test("the commands of the guides work with other programs", async (t) => {
-  await using stage = await DocumentsStage.open();
-  const etcd = needs(ETCD, ETCDCTL);
-  await etcd.step(t, "etcdctl writes, signs in, and uses a certificate", () => useEtcdctl(stage));
-  await etcd.step(t, "a running etcd is imported", () => importRunningEtcd(stage));
-  await needs(ETCD, ETCDCTL, "jq").step(t, "etcd's file is imported", () => importEtcdFile(stage));
-  await needs("redis-server", "redis-cli").step(t, "Redis is imported", () => importRedis(stage));
-  await needs("consul").step(t, "Consul is imported", () => importConsul(stage));
-  await needs("iconv").step(t, "another encoding is imported", () => importEncoded(stage));
-  await t.step("Deno's own file is found and imported", () => importOriginStorage(stage));
-  await t.step("the playground is written to a folder", () => writePlayground(stage));
-  await t.step("a server of Deno KV is imported and exported to", () => moveDenoKv(stage));
-  await t.step("a state machine shows its status", () => askMachine(stage));
-});
+Deno.test(
+  "[system] the commands of the guides work with other programs",
+  needs("bash"),
+  async (t) => {
+    await using stage = await DocumentsStage.open();
+    const etcd = needs(ETCD, ETCDCTL);
+    await t.step({
+      ...etcd.step("etcdctl writes, signs in, and uses a certificate"),
+      fn: () => useEtcdctl(stage),
+    });
+    await t.step({
+      ...etcd.step("a running etcd is imported"),
+      fn: () => importRunningEtcd(stage),
+    });
+    await t.step({
+      ...needs(ETCD, ETCDCTL, "jq").step("etcd's file is imported"),
+      fn: () => importEtcdFile(stage),
+    });
+    await t.step({
+      ...needs("redis-server", "redis-cli").step("Redis is imported"),
+      fn: () => importRedis(stage),
+    });
+    await t.step({ ...needs("consul").step("Consul is imported"), fn: () => importConsul(stage) });
+    await t.step({
+      ...needs("iconv").step("another encoding is imported"),
+      fn: () => importEncoded(stage),
+    });
+    await t.step("Deno's own file is found and imported", () => importOriginStorage(stage));
+    await t.step("the playground is written to a folder", () => writePlayground(stage));
+    await t.step("a server of Deno KV is imported and exported to", () => moveDenoKv(stage));
+    await t.step("a state machine shows its status", () => askMachine(stage));
+  },
+);
 
 function textOf({ document, has }: Commands): string {
   const [text, ...others] = readBlocks(document).filter((each) => each.includes(has));

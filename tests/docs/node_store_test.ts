@@ -11,20 +11,27 @@ import { needs } from "../support/needs.ts";
 
 const CLIENT = "node_modules/@raftkv/client";
 
-needs("node").test("each test in Node gets an empty store, and the run ends", async () => {
-  using project = new TemporaryDirectory();
-  const text = read("examples/store_for_tests.mjs");
-  // The second visit is the first only in a store of its own.
-  const file = project.write("visits.test.mjs", `${text}\n${text.slice(text.indexOf("\ntest("))}`);
-  const bundle = ["bundle", "--quiet", "--output", `${project.path}/${CLIENT}/index.js`];
-  await runOrThrow(Deno.execPath(), [...bundle, "client/mod.ts"], { cwd: CHECKOUT });
-  project.write(`${CLIENT}/package.json`, '{ "type": "module", "exports": "./index.js" }');
-  const command = `#!/bin/sh\nexec "${Deno.execPath()}" run --quiet --allow-all "${MAIN}" "$@"\n`;
-  await Deno.chmod(project.write("raftkv", command), 0o755);
+Deno.test(
+  "[system] each test in Node gets an empty store, and the run ends",
+  needs("node"),
+  async () => {
+    using project = new TemporaryDirectory();
+    const text = read("examples/store_for_tests.mjs");
+    // The second visit is the first only in a store of its own.
+    const file = project.write(
+      "visits.test.mjs",
+      `${text}\n${text.slice(text.indexOf("\ntest("))}`,
+    );
+    const bundle = ["bundle", "--quiet", "--output", `${project.path}/${CLIENT}/index.js`];
+    await runOrThrow(Deno.execPath(), [...bundle, "client/mod.ts"], { cwd: CHECKOUT });
+    project.write(`${CLIENT}/package.json`, '{ "type": "module", "exports": "./index.js" }');
+    const command = `#!/bin/sh\nexec "${Deno.execPath()}" run --quiet --allow-all "${MAIN}" "$@"\n`;
+    await Deno.chmod(project.write("raftkv", command), 0o755);
 
-  const env = { PATH: `${project.path}:${Deno.env.get("PATH")}` };
-  await using node = new Program("node", ["--test", "--test-reporter=tap", file], { env });
-  await until("the tests to end", () => node.hasEnded);
-  assertEquals((await node.ended).code, 0, node.stdout + node.stderr);
-  assertMatch(node.stdout, /^# pass 2$/m);
-});
+    const env = { PATH: `${project.path}:${Deno.env.get("PATH")}` };
+    await using node = new Program("node", ["--test", "--test-reporter=tap", file], { env });
+    await until("the tests to end", () => node.hasEnded);
+    assertEquals((await node.ended).code, 0, node.stdout + node.stderr);
+    assertMatch(node.stdout, /^# pass 2$/m);
+  },
+);

@@ -60,12 +60,15 @@ export async function useWithDeno(
   for (const example of EXAMPLES) await t.step(example.path, () => runExample(example, site));
   await t.step("the preload gives queues", () => runPreloaded("docs/guides/deno-kv.md", site));
   await t.step("deno test passes, with the preload of the guide", () => runTest(site, flags));
-  await needs(LINUX).step(t, "deno compile takes an embedded node", async () => {
-    // Any executable replaces the runtime that Deno would download, so the result cannot run.
-    await project.run(
-      `DENORT_BIN=/bin/sh deno compile ${flags} -A embedded.ts`,
-      "test -x embedded",
-    );
+  await t.step({
+    ...needs(LINUX).step("deno compile takes an embedded node"),
+    fn: async () => {
+      // Any executable replaces the runtime that Deno would download, so the result cannot run.
+      await project.run(
+        `DENORT_BIN=/bin/sh deno compile ${flags} -A embedded.ts`,
+        "test -x embedded",
+      );
+    },
   });
   await t.step("the lock file has no package of our tests", () => checkLockFile(project));
 }

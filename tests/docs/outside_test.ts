@@ -5,8 +5,9 @@ import { BEFORE_RELEASE, needs } from "../support/needs.ts";
 import { EXAMPLES, SNIPPETS } from "./outside_samples.ts";
 import { packagesOf, useWithDeno } from "./outside_steps.ts";
 
-needs("npm", BEFORE_RELEASE).test(
-  "the guides and examples work in a project that links the clone",
+Deno.test(
+  "[system] the guides and examples work in a project that links the clone",
+  needs("npm", BEFORE_RELEASE),
   async (t) => {
     await using project = new Project();
     await project.link(packagesOf(SNIPPETS, EXAMPLES));

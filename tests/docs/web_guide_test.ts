@@ -24,34 +24,41 @@ const APP = `
   await page.kv.close();
 `;
 
-needs("node").test("the module for web frameworks works as printed, in two copies", async () => {
-  using project = new TemporaryDirectory();
-  installLargePackage("unstorage@1.17.6", project.path);
-  const source = project.write("store.ts", readBlocks("docs/guides/web-frameworks.md").join("\n"));
-  const bundle = ["bundle", "--quiet", "--config=deno.json", "--external=unstorage*", source];
-  const copy = await runOrThrow(Deno.execPath(), bundle, { cwd: CHECKOUT });
-  project.write("package.json", '{ "dependencies": { "unstorage": "*" } }');
-  project.write("page.mjs", copy);
-  project.write("route.mjs", copy);
-  project.write("app.mjs", APP);
+Deno.test(
+  "[system] the module for web frameworks works as printed, in two copies",
+  needs("node"),
+  async () => {
+    using project = new TemporaryDirectory();
+    installLargePackage("unstorage@1.17.6", project.path);
+    const source = project.write(
+      "store.ts",
+      readBlocks("docs/guides/web-frameworks.md").join("\n"),
+    );
+    const bundle = ["bundle", "--quiet", "--config=deno.json", "--external=unstorage*", source];
+    const copy = await runOrThrow(Deno.execPath(), bundle, { cwd: CHECKOUT });
+    project.write("package.json", '{ "dependencies": { "unstorage": "*" } }');
+    project.write("page.mjs", copy);
+    project.write("route.mjs", copy);
+    project.write("app.mjs", APP);
 
-  for (const [program, ...flags] of [["node"], [Deno.execPath(), "run", "-A"]] as const) {
-    await using kv = await RaftKV.open({ listen: "127.0.0.1:0", timeoutMs: 60_000 });
-    const options = { cwd: project.path, env: { RAFTKV_ENDPOINTS: kv.node.url } };
-    await kv.put("flags/dark", true);
-    assertEquals(JSON.parse(await runOrThrow(program, [...flags, "app.mjs"], options)), {
-      isShared: true,
-      flags: [true, true],
-      users: ["ada", null],
-      cached: ["1", "1"],
-      other: "3",
-      allowed: 10,
-    });
-    const stored = await Array.fromAsync(kv.list({ start: "deno/" }));
-    const lasting = stored.filter(({ lease }) => lease === undefined).map(({ key }) => key);
-    assertEquals([stored.length, lasting], [5, ["flags/dark"]]);
-    await kv.close();
-    // A build loads the module without a store.
-    await runOrThrow(program, [...flags, "page.mjs"], options);
-  }
-});
+    for (const [program, ...flags] of [["node"], [Deno.execPath(), "run", "-A"]] as const) {
+      await using kv = await RaftKV.open({ listen: "127.0.0.1:0", timeoutMs: 60_000 });
+      const options = { cwd: project.path, env: { RAFTKV_ENDPOINTS: kv.node.url } };
+      await kv.put("flags/dark", true);
+      assertEquals(JSON.parse(await runOrThrow(program, [...flags, "app.mjs"], options)), {
+        isShared: true,
+        flags: [true, true],
+        users: ["ada", null],
+        cached: ["1", "1"],
+        other: "3",
+        allowed: 10,
+      });
+      const stored = await Array.fromAsync(kv.list({ start: "deno/" }));
+      const lasting = stored.filter(({ lease }) => lease === undefined).map(({ key }) => key);
+      assertEquals([stored.length, lasting], [5, ["flags/dark"]]);
+      await kv.close();
+      // A build loads the module without a store.
+      await runOrThrow(program, [...flags, "page.mjs"], options);
+    }
+  },
+);

@@ -18,8 +18,9 @@ Deno.test("every long-lived program of the manual has a row for the events", () 
   assertEquals(ROWS.map(nameOf).sort(), [...new Set([...examples, ...endless])].sort());
 });
 
-needs(LINUX, "python3", BEFORE_RELEASE).test(
-  "the manual's programs outlive every event, and ten services stay listed through an outage",
+Deno.test(
+  "[system] the manual's programs outlive every event, and ten services stay listed through an outage",
+  needs(LINUX, "python3", BEFORE_RELEASE),
   async (t) => {
     await using stage = await EventStage.open();
     await stage.replaceToken();

@@ -70,7 +70,7 @@ Deno.test("live configuration is in force as soon as it is written", async () =>
   await until("the deletion to show", () => program.stdout.trimEnd().split("\n").length === 3);
 });
 
-heavy.test("a cron job runs on one host, and on the next when that one is gone", async () => {
+Deno.test("a cron job runs on one host, and on the next when that one is gone", heavy, async () => {
   await using stage = await Stage.open();
   const first = stage.start("elected_cron", { env: { HOST_NAME: "one", EVERY_MS: "50" } });
   await said(first, "one ran");
@@ -88,7 +88,7 @@ heavy.test("a cron job runs on one host, and on the next when that one is gone",
   assertMatch(second.stdout, /^two leads with token \d+\n/);
 });
 
-heavy.test("a cron job outlives an outage that is longer than its leadership", async () => {
+Deno.test("a cron job outlives an outage that is longer than its leadership", heavy, async () => {
   using ports = new Ports();
   const directory = await Deno.makeTempDir();
   const listen = `127.0.0.1:${ports.numbers[0]}`;
@@ -117,7 +117,7 @@ heavy.test("a cron job outlives an outage that is longer than its leadership", a
   await Deno.remove(directory, { recursive: true });
 });
 
-heavy.test("a daily job does not run again when its leader hands over", async () => {
+Deno.test("a daily job does not run again when its leader hands over", heavy, async () => {
   await using stage = await Stage.open();
   const start = (host: string) =>
     stage.start("elected_cron", {
@@ -166,7 +166,7 @@ Deno.test("a lock is held around the work, and let go behind it", async () => {
   assertEquals(await stage.kv.count({ prefix: "raftkv/locks/" }), 0);
 });
 
-heavy.test("a service is listed for as long as it lives", async () => {
+Deno.test("a service is listed for as long as it lives", heavy, async () => {
   await using stage = await Stage.open();
   const follower = stage.start("service_registry", { args: ["follow", "api"] });
   await said(follower, "none");
@@ -201,8 +201,9 @@ Deno.test("a page of feature flags gets all flags at the start and after a chang
   await reader.cancel();
 });
 
-needs("chromium").test(
-  "a page of feature flags shows in a browser what is written, without a reload",
+Deno.test(
+  "[system] a page of feature flags shows in a browser what is written, without a reload",
+  needs("chromium"),
   async () => {
     await using stage = await Stage.open();
     await stage.kv.put("flags/dark-mode", "on");
@@ -224,7 +225,7 @@ needs("chromium").test(
   },
 );
 
-heavy.test("a Hono app serves its store to those who have the password", async () => {
+Deno.test("a Hono app serves its store to those who have the password", heavy, async () => {
   await using stage = await Stage.open();
   const program = stage.start("hono_app", { env: { PORT: "0", PASSWORD: "secret" } });
   await said(program, "/store/");
@@ -237,40 +238,48 @@ heavy.test("a Hono app serves its store to those who have the password", async (
   assertEquals(await read("Bearer guess"), "Unauthorized");
 });
 
-heavy.test("a worker sends each welcome mail, shows the one that fails, and ends on SIGTERM", async () => {
-  await using stage = await Stage.open();
-  const run = async (...args: string[]) => {
-    const program = stage.start("background_jobs", { args });
-    assertEquals((await program.ended).code, 0, program.stderr);
-    return program.stdout;
-  };
-  const worker = stage.start("background_jobs", { args: ["work"] });
-  assertMatch(await run("sign-up", "a@b", "a@b", "nobody"), /a@b: exists already/);
-  await until("three attempts", () => worker.stdout.split("Cannot send").length === 4);
-  worker.signal("SIGTERM");
-  assertEquals([(await worker.ended).code, worker.stdout.match(/sent to .*/g)], [0, [
-    "sent to a@b",
-  ]]);
-  assertEquals(
-    await run("status"),
-    "0 waiting, 0 running\nnobody failed 3 times: Error: Cannot send to nobody\n",
-  );
-});
+Deno.test(
+  "a worker sends each welcome mail, shows the one that fails, and ends on SIGTERM",
+  heavy,
+  async () => {
+    await using stage = await Stage.open();
+    const run = async (...args: string[]) => {
+      const program = stage.start("background_jobs", { args });
+      assertEquals((await program.ended).code, 0, program.stderr);
+      return program.stdout;
+    };
+    const worker = stage.start("background_jobs", { args: ["work"] });
+    assertMatch(await run("sign-up", "a@b", "a@b", "nobody"), /a@b: exists already/);
+    await until("three attempts", () => worker.stdout.split("Cannot send").length === 4);
+    worker.signal("SIGTERM");
+    assertEquals([(await worker.ended).code, worker.stdout.match(/sent to .*/g)], [0, [
+      "sent to a@b",
+    ]]);
+    assertEquals(
+      await run("status"),
+      "0 waiting, 0 running\nnobody failed 3 times: Error: Cannot send to nobody\n",
+    );
+  },
+);
 
-heavy.test("a ledger books a repeated transfer once, refuses an overdraft, and ends on SIGTERM", async () => {
-  await using stage = await Stage.open();
-  const program = stage.start("ledger", { env: { PORT: "0" } });
-  await said(program, "The ledger serves");
-  const url = `http://127.0.0.1:${/localhost:(\d+)/.exec(program.stdout)![1]}`;
-  const send = async (command: object) =>
-    await (await fetch(`${url}/commands`, { method: "POST", body: JSON.stringify(command) }))
-      .text();
-  for (const name of ["ann", "bob"]) await send({ kind: "open", id: name, name, amount: "100" });
-  const transfer = { kind: "transfer", from: "ann", to: "bob", amount: "60" };
-  assertEquals(await send({ ...transfer, id: "1" }), '{"isRepeated":false}');
-  assertEquals(await send({ ...transfer, id: "1" }), '{"isRepeated":true}');
-  assertMatch(await send({ ...transfer, id: "2" }), /ann has too little/);
-  assertEquals((await (await fetch(`${url}/accounts/bob`)).json()).balance, "160");
-  program.signal("SIGTERM");
-  assertEquals((await program.ended).code, 0, program.stderr);
-});
+Deno.test(
+  "a ledger books a repeated transfer once, refuses an overdraft, and ends on SIGTERM",
+  heavy,
+  async () => {
+    await using stage = await Stage.open();
+    const program = stage.start("ledger", { env: { PORT: "0" } });
+    await said(program, "The ledger serves");
+    const url = `http://127.0.0.1:${/localhost:(\d+)/.exec(program.stdout)![1]}`;
+    const send = async (command: object) =>
+      await (await fetch(`${url}/commands`, { method: "POST", body: JSON.stringify(command) }))
+        .text();
+    for (const name of ["ann", "bob"]) await send({ kind: "open", id: name, name, amount: "100" });
+    const transfer = { kind: "transfer", from: "ann", to: "bob", amount: "60" };
+    assertEquals(await send({ ...transfer, id: "1" }), '{"isRepeated":false}');
+    assertEquals(await send({ ...transfer, id: "1" }), '{"isRepeated":true}');
+    assertMatch(await send({ ...transfer, id: "2" }), /ann has too little/);
+    assertEquals((await (await fetch(`${url}/accounts/bob`)).json()).balance, "160");
+    program.signal("SIGTERM");
+    assertEquals((await program.ended).code, 0, program.stderr);
+  },
+);

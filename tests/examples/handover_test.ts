@@ -42,25 +42,29 @@ class LossyRelay implements Disposable {
   }
 }
 
-heavy.test("the guide's leader resigns on SIGTERM while its write has no response", async () => {
-  await using kv = await RaftKV.open({ listen: "127.0.0.1:0" });
-  using relay = new LossyRelay(
-    kv.node.url,
-    async () => await kv.get("scheduler/last-tick") !== null,
-  );
-  using directory = new TemporaryDirectory();
-  const block = readBlocks("docs/guides/coordination.md").find((text) =>
-    text.includes("kv.elect(")
-  )!;
-  const text = block.replace("http://localhost:8001", relay.url).replace("ttl: 10", "ttl: 600");
-  await using leader = new Program(Deno.execPath(), [
-    ...["run", "--quiet", "--allow-all", `--config=${CHECKOUT}deno.json`],
-    directory.write("leader.ts", text),
-  ]);
+Deno.test(
+  "the guide's leader resigns on SIGTERM while its write has no response",
+  heavy,
+  async () => {
+    await using kv = await RaftKV.open({ listen: "127.0.0.1:0" });
+    using relay = new LossyRelay(
+      kv.node.url,
+      async () => await kv.get("scheduler/last-tick") !== null,
+    );
+    using directory = new TemporaryDirectory();
+    const block = readBlocks("docs/guides/coordination.md").find((text) =>
+      text.includes("kv.elect(")
+    )!;
+    const text = block.replace("http://localhost:8001", relay.url).replace("ttl: 10", "ttl: 600");
+    await using leader = new Program(Deno.execPath(), [
+      ...["run", "--quiet", "--allow-all", `--config=${CHECKOUT}deno.json`],
+      directory.write("leader.ts", text),
+    ]);
 
-  await until("the first write to be applied", () => relay.hasLost);
-  leader.signal("SIGTERM");
+    await until("the first write to be applied", () => relay.hasLost);
+    leader.signal("SIGTERM");
 
-  assertEquals([(await leader.ended).code, leader.stderr], [0, ""]);
-  assertEquals(await kv.elected("scheduler"), null);
-});
+    assertEquals([(await leader.ended).code, leader.stderr], [0, ""]);
+    assertEquals(await kv.elected("scheduler"), null);
+  },
+);

@@ -21,30 +21,34 @@ function joining(host: number): string {
   return `${SECRETS}\n${lines}`;
 }
 
-needs(LINUX, "npm").test("examples/replicated_app works as the embedding guide says", async (t) => {
-  await using project = new Project();
-  await project.link([]);
-  const lines = guideBlock("three_copies.ts").split("\n");
-  await project.run(...lines.slice(0, -1));
-  await using hosts = new GuestbookHosts(project);
-  await using visitors = new Visitors(hosts);
-  const steps: Record<string, () => Promise<void>> = {
-    "one command starts three copies, and Ctrl-C stops them": () =>
-      runThreeCopies(project, lines.at(-1)!),
-    "a copy grows to three under load": () => grow(hosts, visitors),
-    "a failed start is reported with exit code 1": () => failToStart(hosts),
-    "a blocked app thread at the leader causes no election": () =>
-      blockLeader(project, { hosts, visitors }),
-    "the other copies go on when the leader is killed": () => killLeader(hosts, visitors),
-    "a rolling restart finishes the requests in flight": () => restartAll(hosts, visitors),
-    "every acknowledged note is stored once": () => checkNotes(hosts, visitors),
-    "a copy that restarts at another address moves its member there": () => moveMember(hosts),
-    "a copy whose member stops reports it with exit code 1": () => removeMember(hosts),
-    "a note that a stop cuts off gets a 503": () => cutOffNote(hosts),
-    "a copy uses TLS for its member's port": () => useTls(project, hosts),
-  };
-  for (const [name, step] of Object.entries(steps)) if (!await t.step(name, step)) return;
-});
+Deno.test(
+  "[system] examples/replicated_app works as the embedding guide says",
+  needs(LINUX, "npm"),
+  async (t) => {
+    await using project = new Project();
+    await project.link([]);
+    const lines = guideBlock("three_copies.ts").split("\n");
+    await project.run(...lines.slice(0, -1));
+    await using hosts = new GuestbookHosts(project);
+    await using visitors = new Visitors(hosts);
+    const steps: Record<string, () => Promise<void>> = {
+      "one command starts three copies, and Ctrl-C stops them": () =>
+        runThreeCopies(project, lines.at(-1)!),
+      "a copy grows to three under load": () => grow(hosts, visitors),
+      "a failed start is reported with exit code 1": () => failToStart(hosts),
+      "a blocked app thread at the leader causes no election": () =>
+        blockLeader(project, { hosts, visitors }),
+      "the other copies go on when the leader is killed": () => killLeader(hosts, visitors),
+      "a rolling restart finishes the requests in flight": () => restartAll(hosts, visitors),
+      "every acknowledged note is stored once": () => checkNotes(hosts, visitors),
+      "a copy that restarts at another address moves its member there": () => moveMember(hosts),
+      "a copy whose member stops reports it with exit code 1": () => removeMember(hosts),
+      "a note that a stop cuts off gets a 503": () => cutOffNote(hosts),
+      "a copy uses TLS for its member's port": () => useTls(project, hosts),
+    };
+    for (const [name, step] of Object.entries(steps)) if (!await t.step(name, step)) return;
+  },
+);
 
 async function runThreeCopies({ path, env }: Project, line: string): Promise<void> {
   using ports = new Ports();

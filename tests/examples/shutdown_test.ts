@@ -16,8 +16,9 @@ const PROGRAMS = {
 };
 
 for (const [name, textOf] of Object.entries(PROGRAMS)) {
-  needs(LINUX).test(
-    `${name} finishes a write on SIGTERM, and exits despite a watch and a stalled upload`,
+  Deno.test(
+    `[system] ${name} finishes a write on SIGTERM, and exits despite a watch and a stalled upload`,
+    needs(LINUX),
     async () => {
       using ports = new Ports();
       using directory = new TemporaryDirectory();

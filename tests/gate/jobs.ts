@@ -23,8 +23,11 @@ export interface Selection {
   readonly system: boolean;
 }
 
-/** The flags of `deno test` in each job. Permissions and unstable features come from deno.json. */
-const TEST_FLAGS = ["-P", "--quiet", "--no-check"];
+/**
+ * The flags of `deno test` in each job. Permissions and unstable features come from deno.json. `--quiet`
+ * would hide the reasons for skipping tests.
+ */
+const TEST_FLAGS = ["-P", "--no-check"];
 
 const LOADER = new URL("./load_tests.ts", import.meta.url).href;
 

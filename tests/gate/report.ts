@@ -6,6 +6,12 @@ export const SYSTEM_TAG = "[system]";
 /** The environment variable that must be 0 for those tests to run. */
 export const SKIP_SYSTEM_TESTS = "SKIP_SYSTEM_TESTS";
 
+/** Ends the reason for skipping one of those tests in another task. */
+export const RUN_BY_SYSTEM_TASK = "run by deno task test:system";
+
+/** Begins the line that gives the place of a skipped test, and the reason. */
+export const SKIP_NOTICE = "Skipping";
+
 /** The result of a job. */
 export interface Count {
   readonly passed: number;
@@ -23,9 +29,33 @@ const SUMMARY = /^(?:ok|FAILED) \| (\d+) passed(?: \(\d+ steps?\))? \| (\d+) fai
  */
 export function countOf(output: string, ok: boolean): Count {
   const [, passed = ok ? 1 : 0, failed = 0] = [...output.matchAll(SUMMARY)].at(-1) ?? [];
-  const skipped = output.split("\n").filter((line) => line.includes(" ... ignored ("))
-    .map((line) => line.split(" (skipped: ")[1]?.split(") ... ")[0] ?? "no reason given");
+  const { announced, named, unnamed } = skipsIn(output);
+  const unexplained = unnamed.slice(announced.length).map(() => "no reason given");
+  const skipped = [...named, ...announced, ...unexplained];
   return { passed: Number(passed), failed: Math.max(Number(failed), ok ? 0 : 1), skipped };
+}
+
+/** Whether a job has left a test to `deno task test:system`, which would not select it by its name. */
+export function hasUntaggedSystemTest(output: string): boolean {
+  const { announced, unnamed } = skipsIn(output);
+  const deferred = announced.filter((reason) => reason.endsWith(RUN_BY_SYSTEM_TASK));
+  return deferred.length > unnamed.filter((line) => line.startsWith(SYSTEM_TAG)).length;
+}
+
+const NOTICE = new RegExp(`^${SKIP_NOTICE} .*?:\\d+: (.*)$`, "gm");
+
+/**
+ * Returns the reasons that the options of tests have announced, the reasons in the names of steps and of
+ * earlier releases' tests, and the result lines of the skipped tests whose names have none.
+ */
+function skipsIn(output: string): Record<"announced" | "named" | "unnamed", string[]> {
+  const reasonOf = (line: string) => line.split(" (skipped: ")[1]?.split(") ... ")[0];
+  const ignored = output.split("\n").filter((line) => line.includes(" ... ignored ("));
+  return {
+    announced: Array.from(output.matchAll(NOTICE), ([, reason = ""]) => reason),
+    named: ignored.flatMap((line) => reasonOf(line) ?? []),
+    unnamed: ignored.filter((line) => reasonOf(line) === undefined),
+  };
 }
 
 /** The most lines of a failed job that the end of the log repeats. */

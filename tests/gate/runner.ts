@@ -4,7 +4,14 @@
 
 import { Program } from "../support/harness/program.ts";
 import type { Job } from "./jobs.ts";
-import { causeOf, type Count, countOf, summaryOf } from "./report.ts";
+import {
+  causeOf,
+  type Count,
+  countOf,
+  hasUntaggedSystemTest,
+  summaryOf,
+  SYSTEM_TAG,
+} from "./report.ts";
 import { runScheduled } from "./schedule.ts";
 import { slowestOf, type Timing, timingsOf } from "./slowest.ts";
 import { cpuOfEndedChildren, type JobTime, type JobTimes } from "./times.ts";
@@ -109,7 +116,10 @@ export class Runner {
       this.#causes.push(`${name} failed:\n${causeOf(output)}`);
     }
     this.#timings.push(...timingsOf(name, program.stdout));
-    return this.#record(name, countOf(program.stdout, ok));
+    const count = countOf(program.stdout, ok);
+    if (!hasUntaggedSystemTest(program.stdout)) return this.#record(name, count);
+    this.#causes.push(`${name} failed:\nA test with needs() or slow must begin with ${SYSTEM_TAG}`);
+    return this.#record(name, { ...count, failed: count.failed + 1 });
   }
 
   /** Adds a count to the total, with the skips that are not allowed as failures. */

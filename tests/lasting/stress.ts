@@ -29,14 +29,18 @@ if (!chosen.every((name) => all.includes(name))) {
   throw new RangeError(`Cannot use --only: Expected some of ${all}`);
 }
 
-needs(NETWORK_NAMESPACES, "node").test("a state that lasts costs a constant", async () => {
-  using directory = new TemporaryDirectory();
-  const scripts = directory.path;
-  for (const [name, entry] of Object.entries(SCRIPTS)) {
-    await runOrThrow(Deno.execPath(), ["bundle", "-o", `${scripts}/${name}.mjs`, entry]);
-  }
-  const states = all.filter((name) => chosen.includes(name));
-  const installation = await prepareInstallation(directory.path);
-  const plan: Plan = { ...installation, scripts, states, repetitions };
-  await runScenario(new URL("./scenario.ts", import.meta.url), plan);
-});
+Deno.test(
+  "[system] a state that lasts costs a constant",
+  needs(NETWORK_NAMESPACES, "node"),
+  async () => {
+    using directory = new TemporaryDirectory();
+    const scripts = directory.path;
+    for (const [name, entry] of Object.entries(SCRIPTS)) {
+      await runOrThrow(Deno.execPath(), ["bundle", "-o", `${scripts}/${name}.mjs`, entry]);
+    }
+    const states = all.filter((name) => chosen.includes(name));
+    const installation = await prepareInstallation(directory.path);
+    const plan: Plan = { ...installation, scripts, states, repetitions };
+    await runScenario(new URL("./scenario.ts", import.meta.url), plan);
+  },
+);

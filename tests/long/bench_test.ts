@@ -21,7 +21,7 @@ const SYSTEMS = [
 ] as const;
 
 for (const { name, start, programs, count } of SYSTEMS) {
-  needs(...programs).test(`The bench measures ${name} from end to end`, async () => {
+  Deno.test(`[system] The bench measures ${name} from end to end`, needs(...programs), async () => {
     await using site = new InProcessCluster();
     const scale = {
       rounds: 1,
@@ -48,32 +48,45 @@ for (const { name, start, programs, count } of SYSTEMS) {
   });
 }
 
-needs(ETCD).test("The bench measures the commands, and the calls of Kubernetes", async () => {
-  await using site = new InProcessCluster();
-  const scale = { rounds: 1, seconds: 1, kills: 1, memory: 0, idle: 1, imported: 1_000, keys: 0 };
-  const fieldOf = (setup: typeof PLAIN) => ({
-    starts: [startRaftKv, startEtcd].map((start) => () => start({ ...setup, site })),
-    scale,
-    onStep: () => {},
-  });
-  const works = kubernetesWorks(site.certificates("client"));
-  const calls = await Array.fromAsync(etcdApiRows(fieldOf(KUBERNETES), works));
-  const commands = await Array.fromAsync(commandRows(fieldOf(PLAIN)));
-  assertEquals([calls.length, commands.length], [3, 3]);
-  for (const { work, figures } of calls) assert(figures.etcd!.median > 0, work);
-  for (const { work, figures } of [...calls, ...commands]) assert(figures.RaftKV!.median > 0, work);
-});
+Deno.test(
+  "[system] The bench measures the commands, and the calls of Kubernetes",
+  needs(ETCD),
+  async () => {
+    await using site = new InProcessCluster();
+    const scale = { rounds: 1, seconds: 1, kills: 1, memory: 0, idle: 1, imported: 1_000, keys: 0 };
+    const fieldOf = (setup: typeof PLAIN) => ({
+      starts: [startRaftKv, startEtcd].map((start) => () => start({ ...setup, site })),
+      scale,
+      onStep: () => {},
+    });
+    const works = kubernetesWorks(site.certificates("client"));
+    const calls = await Array.fromAsync(etcdApiRows(fieldOf(KUBERNETES), works));
+    const commands = await Array.fromAsync(commandRows(fieldOf(PLAIN)));
+    assertEquals([calls.length, commands.length], [3, 3]);
+    for (const { work, figures } of calls) assert(figures.etcd!.median > 0, work);
+    for (const { work, figures } of [...calls, ...commands]) {
+      assert(
+        figures.RaftKV!.median > 0,
+        work,
+      );
+    }
+  },
+);
 
-slow.test("The bench goes on after a table has failed, and exits with 1", async () => {
-  using programs = new TemporaryDirectory();
-  const failsEveryLoad = '#!/bin/sh\n[ "$1" = --version ]\n';
-  Deno.chmodSync(programs.write("h2load", failsEveryLoad), 0o755);
-  const { code, stdout, stderr } = await run(
-    Deno.execPath(),
-    ["run", "-A", "bench/compare.ts", "--short", "--alone"],
-    { cwd: CHECKOUT, env: { PATH: `${programs.path}:${Deno.env.get("PATH")}` } },
-  );
-  assertStringIncludes(stderr, 'Cannot finish the table "With TLS and tokens"');
-  assertStringIncludes(stdout, "The command line");
-  assertEquals(code, 1);
-});
+Deno.test(
+  "[system] The bench goes on after a table has failed, and exits with 1",
+  slow,
+  async () => {
+    using programs = new TemporaryDirectory();
+    const failsEveryLoad = '#!/bin/sh\n[ "$1" = --version ]\n';
+    Deno.chmodSync(programs.write("h2load", failsEveryLoad), 0o755);
+    const { code, stdout, stderr } = await run(
+      Deno.execPath(),
+      ["run", "-A", "bench/compare.ts", "--short", "--alone"],
+      { cwd: CHECKOUT, env: { PATH: `${programs.path}:${Deno.env.get("PATH")}` } },
+    );
+    assertStringIncludes(stderr, 'Cannot finish the table "With TLS and tokens"');
+    assertStringIncludes(stdout, "The command line");
+    assertEquals(code, 1);
+  },
+);

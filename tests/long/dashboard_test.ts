@@ -7,7 +7,7 @@ import { Cluster } from "../support/harness/processes/cluster.ts";
 import { needs } from "../support/needs.ts";
 
 for (const keys of [100_000, 1_000_000]) {
-  needs("chromium").test(`the dashboard shows ${grouped(keys)} keys`, async () => {
+  Deno.test(`[system] the dashboard shows ${grouped(keys)} keys`, needs("chromium"), async () => {
     await using cluster = await Cluster.start();
     const node = await cluster.leader();
     // The browser finishes its own start while the store fills.

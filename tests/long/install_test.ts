@@ -13,54 +13,66 @@ import { Ports } from "../support/harness/ports.ts";
 import { until } from "../support/harness/until.ts";
 import { needs } from "../support/needs.ts";
 
-needs("npm", "git", "ps").test("every way works with Deno alone or Node alone", async (t) => {
-  await using sources = await buildSources();
-  for (const way of WAYS) await t.step(way.name, () => follow(way, sources));
-});
+Deno.test(
+  "[system] every way works with Deno alone or Node alone",
+  needs("npm", "git", "ps"),
+  async (t) => {
+    await using sources = await buildSources();
+    for (const way of WAYS) await t.step(way.name, () => follow(way, sources));
+  },
+);
 
-needs("npm", "git", "ps").test("the packages for npm keep their promises", async (t) => {
-  await using sources = await buildSources();
-  using home = new Home(sources.env);
-  await home.run(`${NPM_CLI} --ignore-scripts`);
-  await t.step("the first program of the manual runs in Node", async () => {
-    await home.run(NPM_CLIENT);
-    await using cluster = await home.startCluster(["raftkv cluster"]);
-    const program = readBlocks("docs/index.md").find((it) => it.startsWith("import"))!;
-    home.write("main.mjs", program.replace("http://localhost:8001", cluster.urls[0]!));
-    assertEquals(await home.run("node main.mjs"), "postgres.internal\n");
-  });
-  await t.step("a Deno KV file moves out and in", async () => {
-    await using cluster = await home.startCluster(["raftkv cluster"]);
-    const lines = ["export --deno-kv a.db", "import a.db --database copy"];
-    assertStringIncludes(
-      await home.run(...lines.map((line) => `raftkv ${line} --node ${cluster.urls[0]}`)),
-      "in database copy",
-    );
-  });
-  await t.step("the launcher returns the exit code", async () => {
-    assertEquals(await home.run("raftkv no-such-command; echo $?"), "2\n");
-  });
-  await t.step("serve has the flags of V8, and ends with a killed launcher", () => serve(home));
-  const npx = WAYS.find(({ name }) => name === "npx")?.lines[0] ?? "";
-  const ends = [
-    ["raftkv cluster", "SIGINT"],
-    ["raftkv cluster", "SIGTERM"],
-    ["raftkv cluster", "SIGKILL"],
-    [npx, "SIGTERM"],
-  ] as const;
-  for (const [line, signal] of ends) {
-    await t.step(`${signal} to ${line} ends the nodes`, async () => {
-      await using cluster = await home.startCluster(["rm -rf data", line]);
-      assertEquals((await nodesOf(home, cluster)).length, 3);
-      cluster.program.signal(signal);
-      await until("the end of the nodes", async () => (await nodesOf(home, cluster)).length === 0);
-      await cluster.program.ended;
+Deno.test(
+  "[system] the packages for npm keep their promises",
+  needs("npm", "git", "ps"),
+  async (t) => {
+    await using sources = await buildSources();
+    using home = new Home(sources.env);
+    await home.run(`${NPM_CLI} --ignore-scripts`);
+    await t.step("the first program of the manual runs in Node", async () => {
+      await home.run(NPM_CLIENT);
+      await using cluster = await home.startCluster(["raftkv cluster"]);
+      const program = readBlocks("docs/index.md").find((it) => it.startsWith("import"))!;
+      home.write("main.mjs", program.replace("http://localhost:8001", cluster.urls[0]!));
+      assertEquals(await home.run("node main.mjs"), "postgres.internal\n");
     });
-  }
-});
+    await t.step("a Deno KV file moves out and in", async () => {
+      await using cluster = await home.startCluster(["raftkv cluster"]);
+      const lines = ["export --deno-kv a.db", "import a.db --database copy"];
+      assertStringIncludes(
+        await home.run(...lines.map((line) => `raftkv ${line} --node ${cluster.urls[0]}`)),
+        "in database copy",
+      );
+    });
+    await t.step("the launcher returns the exit code", async () => {
+      assertEquals(await home.run("raftkv no-such-command; echo $?"), "2\n");
+    });
+    await t.step("serve has the flags of V8, and ends with a killed launcher", () => serve(home));
+    const npx = WAYS.find(({ name }) => name === "npx")?.lines[0] ?? "";
+    const ends = [
+      ["raftkv cluster", "SIGINT"],
+      ["raftkv cluster", "SIGTERM"],
+      ["raftkv cluster", "SIGKILL"],
+      [npx, "SIGTERM"],
+    ] as const;
+    for (const [line, signal] of ends) {
+      await t.step(`${signal} to ${line} ends the nodes`, async () => {
+        await using cluster = await home.startCluster(["rm -rf data", line]);
+        assertEquals((await nodesOf(home, cluster)).length, 3);
+        cluster.program.signal(signal);
+        await until(
+          "the end of the nodes",
+          async () => (await nodesOf(home, cluster)).length === 0,
+        );
+        await cluster.program.ended;
+      });
+    }
+  },
+);
 
-needs("npm").test(
-  "a linked clone works without JSR, and leaves the project's @std alone",
+Deno.test(
+  "[system] a linked clone works without JSR, and leaves the project's @std alone",
+  needs("npm"),
   async () => {
     await using empty = new LocalJsr();
     using home = new Home({ CHECKOUT, JSR_URL: empty.url });
@@ -76,8 +88,9 @@ needs("npm").test(
   },
 );
 
-needs("npm").test(
-  "a release needs fresh pages, and tests that pass with @std from JSR",
+Deno.test(
+  "[system] a release needs fresh pages, and tests that pass with @std from JSR",
+  needs("npm"),
   async () => {
     await using jsr = new LocalJsr();
     jsr.addLinks();

@@ -6,8 +6,9 @@ import { readStatefulSet } from "../deploy/stateful_set.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { needs } from "../support/needs.ts";
 
-needs(NETWORK_NAMESPACES).test(
-  "the pods start closed, get ready, and come back after lost volumes",
+Deno.test(
+  "[system] the pods start closed, get ready, and come back after lost volumes",
+  needs(NETWORK_NAMESPACES),
   async () => {
     using directory = new TemporaryDirectory();
     // Other users must be able to enter it.

@@ -3,12 +3,19 @@ import { LIMITS } from "@raftkv/core";
 import {
   cacheLargestReplies,
   checkCombinedLimits,
+  checkLimit,
+  LIMIT_NAMES,
   Subject,
-  testEachLimit,
   VERSIONS,
 } from "../core/kv/at_the_limits.ts";
 
-for (const version of VERSIONS.slice(0, -1)) testEachLimit(version);
+for (const version of VERSIONS.slice(0, -1)) {
+  for (const name of LIMIT_NAMES) {
+    Deno.test(`version ${version} restores a state below, at and above the limit of ${name}`, () => {
+      checkLimit(name, version);
+    });
+  }
+}
 
 Deno.test("many states are restored whichever limits they combine", () => {
   checkCombinedLimits({ seed: 2, numRuns: 100 });

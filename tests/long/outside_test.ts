@@ -17,22 +17,27 @@ import {
 import { DocumentsStage } from "../docs/stage.ts";
 import { needs } from "../support/needs.ts";
 
-needs("npm", "tar").test("the guides and examples work with the packages of JSR", async (t) => {
-  await using project = new Project();
-  await project.release();
-  await t.step("the clients add no package from npm", async () => {
-    await project.add(NPM_LIBRARIES);
-    project.write("client.mjs", CLIENT);
-    await project.run("deno cache client.mjs", "rm client.mjs");
-    assertEquals(JSON.parse(project.read("deno.lock")).npm, undefined);
-  });
-  await project.add(packagesOf(SNIPPETS, EXAMPLES));
-  await useWithDeno(t, { project });
-  await t.step("the examples pass their own tests", () => testExamples(project));
-});
+Deno.test(
+  "[system] the guides and examples work with the packages of JSR",
+  needs("npm", "tar"),
+  async (t) => {
+    await using project = new Project();
+    await project.release();
+    await t.step("the clients add no package from npm", async () => {
+      await project.add(NPM_LIBRARIES);
+      project.write("client.mjs", CLIENT);
+      await project.run("deno cache client.mjs", "rm client.mjs");
+      assertEquals(JSON.parse(project.read("deno.lock")).npm, undefined);
+    });
+    await project.add(packagesOf(SNIPPETS, EXAMPLES));
+    await useWithDeno(t, { project });
+    await t.step("the examples pass their own tests", () => testExamples(project));
+  },
+);
 
-needs("npm", "node", "tar").test(
-  "the guides and examples work with the npm tarballs",
+Deno.test(
+  "[system] the guides and examples work with the npm tarballs",
+  needs("npm", "node", "tar"),
   async (t) => {
     const snippets = SNIPPETS.filter(({ text }) => isServedByNpm([text]));
     const examples = EXAMPLES.filter(({ texts }) => isServedByNpm(texts));

@@ -4,8 +4,9 @@ import { BrowserPage } from "../process/browser_page.ts";
 import { Cluster } from "../support/harness/processes/cluster.ts";
 import { needs } from "../support/needs.ts";
 
-needs("chromium").test(
-  "the playground shows its first picture, and the time is printed",
+Deno.test(
+  "[system] the playground shows its first picture, and the time is printed",
+  needs("chromium"),
   async () => {
     await using cluster = await Cluster.start();
     await using page = await BrowserPage.open("about:blank");

@@ -21,8 +21,9 @@ function start(
 const TRAPS = `for name in HUP INT; do trap "echo $name" $name; done
   echo ready; while read -t 0.05 || [ $? -gt 128 ]; do :; done`;
 
-needs("bash").test(
-  "run and register pass signals on unchanged, and exit as the program",
+Deno.test(
+  "[system] run and register pass signals on unchanged, and exit as the program",
+  needs("bash"),
   () =>
     withNode(async ({ env, kv }) => {
       await Promise.all([["run", "env/"], ["register", "s/a", "url"]].map(async (words) => {
@@ -41,8 +42,9 @@ needs("bash").test(
     }),
 );
 
-needs("env").test(
-  "the program of run has no token, and keeps the variables that are set",
+Deno.test(
+  "[system] the program of run has no token, and keeps the variables that are set",
+  needs("env"),
   () =>
     withToken({ read: ["env/"], write: [] }, async ({ env: own, kv }) => {
       for (const name of ["NEW", "SET", "RAFTKV_TOKEN"]) await kv.put(`env/${name}`, "$stored");
@@ -60,8 +62,9 @@ needs("env").test(
     }),
 );
 
-needs("nginx").test(
-  "nginx reloads from a folder that went through sync and pull",
+Deno.test(
+  "[system] nginx reloads from a folder that went through sync and pull",
+  needs("nginx"),
   () =>
     withNode(async ({ env, command }) => {
       using ports = new Ports();

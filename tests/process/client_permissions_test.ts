@@ -18,29 +18,37 @@ function runScript(
   return runOrThrow(Deno.execPath(), [...args, ...flags, site.path("script.ts")]);
 }
 
-heavy.test("a client learns only the members that it may reach without a prompt", async () => {
-  await using site = new InProcessCluster();
-  await using cluster = await Cluster.start();
-  const [given, permitted] = cluster.urls.map((url) => new URL(url));
-  const printed = await runScript(
-    site,
-    ["run", `--allow-net=${given!.host},${permitted!.host}`],
-    `import { connect } from "@raftkv/client";
+Deno.test(
+  "a client learns only the members that it may reach without a prompt",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    await using cluster = await Cluster.start();
+    const [given, permitted] = cluster.urls.map((url) => new URL(url));
+    const printed = await runScript(
+      site,
+      ["run", `--allow-net=${given!.host},${permitted!.host}`],
+      `import { connect } from "@raftkv/client";
     await using kv = connect({ endpoints: ["${given!.origin}"], timeoutMs: 60_000 });
     while (kv.endpoints.length === 1) await kv.get("a");
     console.log(JSON.stringify(kv.endpoints));`,
-  );
-  assertEquals(JSON.parse(printed), [given!.origin, permitted!.origin]);
-});
+    );
+    assertEquals(JSON.parse(printed), [given!.origin, permitted!.origin]);
+  },
+);
 
-heavy.test("tests that share a client pass the sanitizer without access to the environment", async () => {
-  await using site = new InProcessCluster();
-  const { url } = await site.start();
-  await runScript(
-    site,
-    ["test", "--allow-net"],
-    `import { openKv } from "@raftkv/denokv";
+Deno.test(
+  "tests that share a client pass the sanitizer without access to the environment",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const { url } = await site.start();
+    await runScript(
+      site,
+      ["test", "--allow-net"],
+      `import { openKv } from "@raftkv/denokv";
     const kv = await openKv({ endpoints: ["${url}"], discover: false, timeoutMs: 60_000 });
     Deno.test("a write", { sanitizeResources: true }, async () => void await kv.set(["a"], 1));`,
-  );
-});
+    );
+  },
+);

@@ -23,62 +23,76 @@ const statusText = async (node: ServedNode) =>
 const upgraded = (node: ServedNode) =>
   node.report("deadlines", (report) => report.event === "cluster_version" && report.version >= 3);
 
-slow.test("a leader whose clock is ahead deletes no live key, and the others report it", async () => {
-  let nodes = 0;
-  await using cluster = await Cluster.start([], {
-    runtimeFlagsOf: () => nodes++ === 0 ? WRONG_CLOCK : [],
-  });
-  const [fast, other] = cluster.nodes as [ServedNode, ServedNode];
-  await upgraded(other);
-  await until("n1 to lead", async () => {
-    if (await cluster.leader() === fast) return true;
-    await other.client.moveLeader(fast.id);
-  });
-  using database = await openRemote(other.url);
-  await database.set(["hour"], 1, { expireIn: 3_600_000 });
-  await database.set(["moment"], 1, { expireIn: 1 });
-  await until("a key to expire", async () => (await database.get(["moment"])).value === null);
-  assertEquals((await database.get(["hour"])).value, 1);
+Deno.test(
+  "[system] a leader whose clock is ahead deletes no live key, and the others report it",
+  slow,
+  async () => {
+    let nodes = 0;
+    await using cluster = await Cluster.start([], {
+      runtimeFlagsOf: () => nodes++ === 0 ? WRONG_CLOCK : [],
+    });
+    const [fast, other] = cluster.nodes as [ServedNode, ServedNode];
+    await upgraded(other);
+    await until("n1 to lead", async () => {
+      if (await cluster.leader() === fast) return true;
+      await other.client.moveLeader(fast.id);
+    });
+    using database = await openRemote(other.url);
+    await database.set(["hour"], 1, { expireIn: 3_600_000 });
+    await database.set(["moment"], 1, { expireIn: 1 });
+    await until("a key to expire", async () => (await database.get(["moment"])).value === null);
+    assertEquals((await database.get(["hour"])).value, 1);
 
-  await other.report("skew", (report) => report.event === "clock_skew" && report.peer === fast.id);
-  await until(
-    "the status to warn",
-    async () => /clock of n1 is 7,[12].* ahead/.test(await statusText(other)),
-  );
-  const metrics = await (await fetch(`${other.url}/metrics`)).text();
-  assertMatch(metrics, /clock_skew_seconds\{peer="n1"\} 7[12]\d\d/);
-  await until(
-    "n1 to doubt its own clock",
-    async () => (await statusText(fast)).match(/behind that of n1/g)?.length === 2,
-  );
-  const { expires } = await fast.client.auth.createToken("job", { roles: ["root"], ttl: 3_600 });
-  assertAlmostEquals(Date.parse(`${expires}`), Date.now() + 3_600_000, 600_000);
-  fast.signal("SIGUSR2");
-  await other.report("the correction", ({ event }) => event === "clocks_agree");
-});
+    await other.report(
+      "skew",
+      (report) => report.event === "clock_skew" && report.peer === fast.id,
+    );
+    await until(
+      "the status to warn",
+      async () => /clock of n1 is 7,[12].* ahead/.test(await statusText(other)),
+    );
+    const metrics = await (await fetch(`${other.url}/metrics`)).text();
+    assertMatch(metrics, /clock_skew_seconds\{peer="n1"\} 7[12]\d\d/);
+    await until(
+      "n1 to doubt its own clock",
+      async () => (await statusText(fast)).match(/behind that of n1/g)?.length === 2,
+    );
+    const { expires } = await fast.client.auth.createToken("job", { roles: ["root"], ttl: 3_600 });
+    assertAlmostEquals(Date.parse(`${expires}`), Date.now() + 3_600_000, 600_000);
+    fast.signal("SIGUSR2");
+    await other.report("the correction", ({ event }) => event === "clocks_agree");
+  },
+);
 
-slow.test("one member postpones the cluster version; after it, a quorum uses a new feature", async () => {
-  await using cluster = await Cluster.start(["--cluster-version-max", "2"]);
-  const [first, second, last] = cluster.nodes as [ServedNode, ServedNode, ServedNode];
-  await until("the status to say so", async () => (await statusText(first)).includes("postpones"));
-  for (const node of [first, second]) {
-    await node.stop();
-    node.start(["--cluster-version-max", "3"]);
+Deno.test(
+  "[system] one member postpones the cluster version; after it, a quorum uses a new feature",
+  slow,
+  async () => {
+    await using cluster = await Cluster.start(["--cluster-version-max", "2"]);
+    const [first, second, last] = cluster.nodes as [ServedNode, ServedNode, ServedNode];
+    await until(
+      "the status to say so",
+      async () => (await statusText(first)).includes("postpones"),
+    );
+    for (const node of [first, second]) {
+      await node.stop();
+      node.start(["--cluster-version-max", "3"]);
+      await cluster.settled();
+    }
+    await until(
+      "the status to name n3",
+      async () => (await statusText(first)).includes("3 waits for n3"),
+    );
+    await last.stop();
     await cluster.settled();
-  }
-  await until(
-    "the status to name n3",
-    async () => (await statusText(first)).includes("3 waits for n3"),
-  );
-  await last.stop();
-  await cluster.settled();
-  assertStringIncludes(await statusText(first), "cluster version 1;");
-  using database = await openRemote(first.url);
-  await assertRejects(() => database.set(["a"], 1), Error, "n3");
+    assertStringIncludes(await statusText(first), "cluster version 1;");
+    using database = await openRemote(first.url);
+    await assertRejects(() => database.set(["a"], 1), Error, "n3");
 
-  last.start(["--cluster-version-max", "3"]);
-  await upgraded(first);
-  await last.stop();
-  await cluster.settled();
-  assertEquals((await database.set(["a"], 1)).ok, true);
-});
+    last.start(["--cluster-version-max", "3"]);
+    await upgraded(first);
+    await last.stop();
+    await cluster.settled();
+    assertEquals((await database.set(["a"], 1)).ok, true);
+  },
+);

@@ -77,7 +77,7 @@ function settingsIn(home: string): Variables {
   };
 }
 
-needs(LINUX).test("the local cluster starts again with its data", async (t) => {
+Deno.test("[system] the local cluster starts again with its data", needs(LINUX), async (t) => {
   using user = new User();
   const { home, env } = user;
   const assertData = async () => assertEquals(await user.run("get", "name", "--raw"), "kept");

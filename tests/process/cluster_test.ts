@@ -28,35 +28,42 @@ async function assertRefused(program: Program, message: RegExp): Promise<void> {
   assertEquals(program.stderr.trimEnd().split("\n").length, 1, program.stderr);
 }
 
-heavy.test("raftkv cluster says who leads, where and what to try; Ctrl-C stops it, a second start carries on", async () => {
-  await using place = new ClusterTask();
-  const [first = 0, second = 0, third = 0] = place.ports();
-  const program = await place.up();
-  const [, leader] = await shown(program, /The cluster is up: (n[123]) leads in term \d+\n/);
-  for (const [index, port] of place.ports().entries()) {
-    const id = `n${index + 1}`;
-    const mark = id === leader ? "  leader" : "";
-    assert(program.stdout.includes(`\n  ${id}  http://127.0.0.1:${port}${mark}\n`));
-  }
-  assertMatch(program.stdout, new RegExp(`\n  curl -X PUT http://localhost:${first}/kv/name -d `));
-  for (const line of program.stdout.split("\n")) assert(line.length <= 80, line);
-  await put(first, "RaftKV");
-  assertEquals(await get(second), "RaftKV");
+Deno.test(
+  "raftkv cluster says who leads, where and what to try; Ctrl-C stops it, a second start carries on",
+  heavy,
+  async () => {
+    await using place = new ClusterTask();
+    const [first = 0, second = 0, third = 0] = place.ports();
+    const program = await place.up();
+    const [, leader] = await shown(program, /The cluster is up: (n[123]) leads in term \d+\n/);
+    for (const [index, port] of place.ports().entries()) {
+      const id = `n${index + 1}`;
+      const mark = id === leader ? "  leader" : "";
+      assert(program.stdout.includes(`\n  ${id}  http://127.0.0.1:${port}${mark}\n`));
+    }
+    assertMatch(
+      program.stdout,
+      new RegExp(`\n  curl -X PUT http://localhost:${first}/kv/name -d `),
+    );
+    for (const line of program.stdout.split("\n")) assert(line.length <= 80, line);
+    await put(first, "RaftKV");
+    assertEquals(await get(second), "RaftKV");
 
-  await signalTo(-program.pid, "SIGINT");
-  assertEquals([await program.ended, program.stderr], [{ code: 0, signal: null }, ""]);
-  await place.empty();
-  for (const id of ["n1", "n2", "n3"]) {
-    assertMatch(program.stdout, new RegExp(`\n${id} \\| stopped\n`));
-  }
+    await signalTo(-program.pid, "SIGINT");
+    assertEquals([await program.ended, program.stderr], [{ code: 0, signal: null }, ""]);
+    await place.empty();
+    for (const id of ["n1", "n2", "n3"]) {
+      assertMatch(program.stdout, new RegExp(`\n${id} \\| stopped\n`));
+    }
 
-  const again = await place.up();
-  assertEquals(await get(third), "RaftKV");
-  again.signal("SIGTERM");
-  assertEquals([await again.ended, again.stderr], [{ code: 0, signal: null }, ""]);
-});
+    const again = await place.up();
+    assertEquals(await get(third), "RaftKV");
+    again.signal("SIGTERM");
+    assertEquals([await again.ended, again.stderr], [{ code: 0, signal: null }, ""]);
+  },
+);
 
-heavy.test("a node that is killed is started again, and the cluster says so", async () => {
+Deno.test("a node that is killed is started again, and the cluster says so", heavy, async () => {
   await using place = new ClusterTask();
   const [port = 0] = place.ports();
   const program = await place.up();
@@ -72,31 +79,35 @@ heavy.test("a node that is killed is started again, and the cluster says so", as
   assertEquals(await get(port), "before");
 });
 
-heavy.test("nodes do not outlive a cluster that is killed", async () => {
+Deno.test("nodes do not outlive a cluster that is killed", heavy, async () => {
   await using place = new ClusterTask();
   const program = await place.up({ isTask: false });
   await program.kill();
   await place.empty();
 });
 
-heavy.test("a port that is taken is one clear line", async () => {
+Deno.test("a port that is taken is one clear line", heavy, async () => {
   await using place = new ClusterTask();
   const [, port = 0] = place.ports();
   using _taken = Deno.listen({ hostname: "127.0.0.1", port });
   await assertRefused(place.start(), new RegExp(`Cannot start n2: .*${port}`));
 });
 
-heavy.test("a directory that cannot be made is one clear line", async () => {
+Deno.test("a directory that cannot be made is one clear line", heavy, async () => {
   await using place = new ClusterTask();
   const file = `${place.directory}/file`;
   await Deno.writeTextFile(file, "");
   await assertRefused(place.start({ data: `${file}/data` }), /Cannot start n[123]: .*file\/data/);
 });
 
-heavy.test("a directory in use by another process is one clear line, and that one goes on", async () => {
-  await using place = new ClusterTask();
-  const [port = 0] = place.ports();
-  await place.up();
-  await assertRefused(place.start({ set: 1 }), /Cannot start n[123]: .*/);
-  await put(port, "still served");
-});
+Deno.test(
+  "a directory in use by another process is one clear line, and that one goes on",
+  heavy,
+  async () => {
+    await using place = new ClusterTask();
+    const [port = 0] = place.ports();
+    await place.up();
+    await assertRefused(place.start({ set: 1 }), /Cannot start n[123]: .*/);
+    await put(port, "still served");
+  },
+);

@@ -12,20 +12,25 @@ import { LINUX, needs } from "../support/needs.ts";
 const SERVE =
   `exec env --default-signal=HUP '${Deno.execPath()}' run -qA '${MAIN}' serve --data :memory:`;
 
-needs(LINUX).test("after SIGHUP a daemon keeps running, and uses its new credentials", async () => {
-  using directory = new TemporaryDirectory();
-  const secret = directory.write("secret", "the secret at the start");
-  const line = `${SERVE} --listen 0 --secret-file '${secret}' < /dev/null`;
-  await using node = new Program("setsid", ["sh", "-c", line]);
-  await until("it to lead", () => node.stdout.includes("leads in term"));
-  node.signal("SIGHUP");
-  directory.write("secret", "the secret after the signal");
-  await until("the reload", () => node.hasEnded || node.stdout.includes("uses the new secret"));
-  assertEquals(node.hasEnded, false);
-});
+Deno.test(
+  "[system] after SIGHUP a daemon keeps running, and uses its new credentials",
+  needs(LINUX),
+  async () => {
+    using directory = new TemporaryDirectory();
+    const secret = directory.write("secret", "the secret at the start");
+    const line = `${SERVE} --listen 0 --secret-file '${secret}' < /dev/null`;
+    await using node = new Program("setsid", ["sh", "-c", line]);
+    await until("it to lead", () => node.stdout.includes("leads in term"));
+    node.signal("SIGHUP");
+    directory.write("secret", "the secret after the signal");
+    await until("the reload", () => node.hasEnded || node.stdout.includes("uses the new secret"));
+    assertEquals(node.hasEnded, false);
+  },
+);
 
-needs(LINUX, "script").test(
-  "SIGHUP stops a node that has a terminal, whatever its input",
+Deno.test(
+  "[system] SIGHUP stops a node that has a terminal, whatever its input",
+  needs(LINUX, "script"),
   async () => {
     const line = `${SERVE} --listen 0 < /dev/null`;
     await using terminal = new Program("script", ["-qec", line, "/dev/null"]);
@@ -40,15 +45,19 @@ needs(LINUX, "script").test(
   },
 );
 
-needs(NETWORK_NAMESPACES).test("a node names the address that its machine lacks", async () => {
-  // The loopback interface of a new namespace is down.
-  const { code, stderr } = await run("unshare", [
-    "-n",
-    "sh",
-    "-c",
-    `${SERVE} --listen '[::1]:8001'`,
-  ]);
-  assertEquals(code, 1);
-  assertStringIncludes(stderr, "Cannot listen on [::1]:8001: ");
-  assertStringIncludes(stderr, '--listen is "[::1]:8001"');
-});
+Deno.test(
+  "[system] a node names the address that its machine lacks",
+  needs(NETWORK_NAMESPACES),
+  async () => {
+    // The loopback interface of a new namespace is down.
+    const { code, stderr } = await run("unshare", [
+      "-n",
+      "sh",
+      "-c",
+      `${SERVE} --listen '[::1]:8001'`,
+    ]);
+    assertEquals(code, 1);
+    assertStringIncludes(stderr, "Cannot listen on [::1]:8001: ");
+    assertStringIncludes(stderr, '--listen is "[::1]:8001"');
+  },
+);

@@ -9,52 +9,56 @@ import { until } from "../support/harness/until.ts";
 import { NETWORK_NAMESPACES } from "../deploy/namespaces.ts";
 import { needs } from "../support/needs.ts";
 
-const { test } = needs(NETWORK_NAMESPACES);
+const NEEDS = needs(NETWORK_NAMESPACES);
 
 const IN_OWN_NETWORK = ["--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"];
 const RAFTKV = [Deno.execPath(), "run", "--allow-all", MAIN];
 
-test("a node, and a command that watches it, close the debugger that SIGUSR1 opens", async () => {
-  const serve = ["serve", "--listen", "127.0.0.1:8001", "--data", ":memory:"];
-  const { executable, args } = nodeInvocation(MAIN, { dataDir: ".", args: serve });
-  const line = [executable, ...args.filter((arg) => arg !== "--quiet")];
-  await using node = new Program("unshare", [...IN_OWN_NETWORK, ...line]);
-  await until("it to lead", () => node.stdout.includes("leads in term"));
-  await assertClosesDebugger(node);
-  const curl = ["curl", "--fail", "--noproxy", "*", "http://127.0.0.1:8001/readyz"];
-  await runOrThrow("nsenter", [...networkOf(node), ...curl]);
+Deno.test(
+  "[system] a node, and a command that watches it, close the debugger that SIGUSR1 opens",
+  NEEDS,
+  async () => {
+    const serve = ["serve", "--listen", "127.0.0.1:8001", "--data", ":memory:"];
+    const { executable, args } = nodeInvocation(MAIN, { dataDir: ".", args: serve });
+    const line = [executable, ...args.filter((arg) => arg !== "--quiet")];
+    await using node = new Program("unshare", [...IN_OWN_NETWORK, ...line]);
+    await until("it to lead", () => node.stdout.includes("leads in term"));
+    await assertClosesDebugger(node);
+    const curl = ["curl", "--fail", "--noproxy", "*", "http://127.0.0.1:8001/readyz"];
+    await runOrThrow("nsenter", [...networkOf(node), ...curl]);
 
-  const watch = [...RAFTKV, "watch", "--initial", "--node", "http://127.0.0.1:8001"];
-  const env = { NO_PROXY: "*" };
-  await using watcher = new Program("nsenter", [...networkOf(node), ...watch], { env });
-  await until("it to watch", () => watcher.stdout.includes("all keys"));
-  await assertClosesDebugger(watcher);
-  await assertStops(watcher);
+    const watch = [...RAFTKV, "watch", "--initial", "--node", "http://127.0.0.1:8001"];
+    const env = { NO_PROXY: "*" };
+    await using watcher = new Program("nsenter", [...networkOf(node), ...watch], { env });
+    await until("it to watch", () => watcher.stdout.includes("all keys"));
+    await assertClosesDebugger(watcher);
+    await assertStops(watcher);
 
-  const script = `trap 'echo USR1' USR1; trap 'exit 0' TERM
+    const script = `trap 'echo USR1' USR1; trap 'exit 0' TERM
     echo ready; while read -t 0.05 || [ $? -gt 128 ]; do :; done`;
-  for (const name of ["run", "lock"]) {
-    const wrap = [
-      ...RAFTKV,
-      name,
-      "a",
-      "--node",
-      "http://127.0.0.1:8001",
-      "--",
-      "bash",
-      "-c",
-      script,
-    ];
-    await using wrapper = new Program("nsenter", [...networkOf(node), ...wrap], { env });
-    await until("the program", () => wrapper.stdout.includes("ready"));
-    await assertClosesDebugger(wrapper);
-    await until("the program to get the signal", () => wrapper.stdout.includes("USR1"));
-    await assertStops(wrapper);
-  }
-  await assertStops(node);
-});
+    for (const name of ["run", "lock"]) {
+      const wrap = [
+        ...RAFTKV,
+        name,
+        "a",
+        "--node",
+        "http://127.0.0.1:8001",
+        "--",
+        "bash",
+        "-c",
+        script,
+      ];
+      await using wrapper = new Program("nsenter", [...networkOf(node), ...wrap], { env });
+      await until("the program", () => wrapper.stdout.includes("ready"));
+      await assertClosesDebugger(wrapper);
+      await until("the program to get the signal", () => wrapper.stdout.includes("USR1"));
+      await assertStops(wrapper);
+    }
+    await assertStops(node);
+  },
+);
 
-test("a proxy closes the debugger that SIGUSR1 opens", async () => {
+Deno.test("[system] a proxy closes the debugger that SIGUSR1 opens", NEEDS, async () => {
   await using proxy = new Program("unshare", [...IN_OWN_NETWORK, ...RAFTKV, "proxy"]);
   await until("it to listen", () => proxy.stdout.includes("forwarding"));
   await assertClosesDebugger(proxy);

@@ -11,8 +11,9 @@ import { needs } from "../support/needs.ts";
 
 const SMALL_DISK = await facility(() => mountSmallDisk(64));
 
-needs(SMALL_DISK).test(
-  "a full disk is answered with 507, reads and deletes go on, and writes do when there is room",
+Deno.test(
+  "[system] a full disk is answered with 507, reads and deletes go on, and writes do when there is room",
+  needs(SMALL_DISK),
   async () => {
     await using disk = await mountSmallDisk(16 * 1_024);
     using ports = new Ports();

@@ -13,41 +13,49 @@ async function stopCleanly(node: ServedNode): Promise<void> {
   assertEquals(await node.ended(), { code: 0, said: "" });
 }
 
-slow.test("a leader that is stopped hands over: no write fails, and no timeout is waited for", async () => {
-  await using cluster = await Cluster.startSteady();
-  const leader = await cluster.leader();
-  await using load = new Load({ urls: cluster.urls, prefix: "k", clients: 16, writes: 2_000 });
-  await load.acknowledged(500);
-  await stopCleanly(leader);
-  await load.finished;
-
-  leader.start();
-  await cluster.settled();
-  for (const node of cluster.nodes) {
-    await load.verify(node);
-  }
-});
-
-// [T-4]
-slow.test("the other nodes answer every write while a leader leaves, one leader after the other", async () => {
-  await using cluster = await Cluster.startSteady();
-  const failures: string[] = [];
-  for (let round = 1; round <= 2; round++) {
+Deno.test(
+  "[system] a leader that is stopped hands over: no write fails, and no timeout is waited for",
+  slow,
+  async () => {
+    await using cluster = await Cluster.startSteady();
     const leader = await cluster.leader();
-    const stop = new AbortController();
-    const others = cluster.nodes.filter((node) => node !== leader);
-    const writers = others.flatMap(({ url }) =>
-      Array.from({ length: WRITERS_PER_NODE }, () => write(url, stop.signal))
-    );
-    await leader.stop();
-    await cluster.leader();
-    stop.abort();
-    failures.push(...(await Promise.all(writers)).flat());
+    await using load = new Load({ urls: cluster.urls, prefix: "k", clients: 16, writes: 2_000 });
+    await load.acknowledged(500);
+    await stopCleanly(leader);
+    await load.finished;
+
     leader.start();
     await cluster.settled();
-  }
-  assertEquals(failures, []);
-});
+    for (const node of cluster.nodes) {
+      await load.verify(node);
+    }
+  },
+);
+
+// [T-4]
+Deno.test(
+  "[system] the other nodes answer every write while a leader leaves, one leader after the other",
+  slow,
+  async () => {
+    await using cluster = await Cluster.startSteady();
+    const failures: string[] = [];
+    for (let round = 1; round <= 2; round++) {
+      const leader = await cluster.leader();
+      const stop = new AbortController();
+      const others = cluster.nodes.filter((node) => node !== leader);
+      const writers = others.flatMap(({ url }) =>
+        Array.from({ length: WRITERS_PER_NODE }, () => write(url, stop.signal))
+      );
+      await leader.stop();
+      await cluster.leader();
+      stop.abort();
+      failures.push(...(await Promise.all(writers)).flat());
+      leader.start();
+      await cluster.settled();
+    }
+    assertEquals(failures, []);
+  },
+);
 
 const WRITERS_PER_NODE = 16;
 
@@ -66,7 +74,7 @@ async function write(url: string, signal: AbortSignal): Promise<string[]> {
   return failures;
 }
 
-heavy.test("nodes that are stopped together wait for nobody to take over", async () => {
+Deno.test("nodes that are stopped together wait for nobody to take over", heavy, async () => {
   await using cluster = await Cluster.startSteady();
   await Promise.all(cluster.nodes.map(stopCleanly));
 });

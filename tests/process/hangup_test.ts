@@ -23,8 +23,9 @@ const STARTS = [
 ];
 
 for (const { name, lead, mayAll, stays } of STARTS) {
-  needs("bash").test(
-    `a node started ${name} ${stays ? "outlives" : "ends with"} its terminal`,
+  Deno.test(
+    `[system] a node started ${name} ${stays ? "outlives" : "ends with"} its terminal`,
+    needs("bash"),
     async () => {
       using ports = new Ports();
       const host = `127.0.0.1:${ports.numbers[0]}`;
@@ -51,8 +52,9 @@ for (const { name, lead, mayAll, stays } of STARTS) {
   );
 }
 
-needs(LINUX, "script").test(
-  "nohup keeps deno task cluster running after its terminal",
+Deno.test(
+  "[system] nohup keeps deno task cluster running after its terminal",
+  needs(LINUX, "script"),
   async () => {
     using ports = new Ports();
     using files = new TemporaryDirectory();

@@ -102,8 +102,9 @@ async function interruptOnceHeard(program: Program, cluster: Cluster): Promise<v
   program.signal("SIGINT");
 }
 
-needs("bash", BEFORE_RELEASE).test(
-  "every line of the help does what it says when it is pasted",
+Deno.test(
+  "[system] every line of the help does what it says when it is pasted",
+  needs("bash", BEFORE_RELEASE),
   async () => {
     await using cluster = await Cluster.start();
     const directory = await Deno.makeTempDir();
@@ -144,7 +145,7 @@ needs("bash", BEFORE_RELEASE).test(
   },
 );
 
-needs("bash").test("each line that is left out here is pasted there", async () => {
+Deno.test("[system] each line that is left out here is pasted there", needs("bash"), async () => {
   const text = await Deno.readTextFile(new URL("./help_nodes_test.ts", import.meta.url));
   const pasted = [...text.matchAll(/paste\("([^"]+)"/g)].map(([, begins = ""]) => begins);
   const lines = COMMANDS.flatMap(examplesOf).map(({ line }) => line);

@@ -66,8 +66,9 @@ async function done(program: Program, prints: RegExp, notes = /^$/): Promise<voi
   assertMatch(program.stdout, prints);
 }
 
-needs("bash", BEFORE_RELEASE).test(
-  "clusters and nodes begin by the lines of the help, and a member goes on alone",
+Deno.test(
+  "[system] clusters and nodes begin by the lines of the help, and a member goes on alone",
+  needs("bash", BEFORE_RELEASE),
   async () => {
     await using shell = new Shell();
     const listOf = (first: number, count: number) =>
@@ -107,52 +108,63 @@ needs("bash", BEFORE_RELEASE).test(
   },
 );
 
-needs("bash", BEFORE_RELEASE).test("members come and go by the lines of the help", async () => {
-  await using cluster = await Cluster.start();
-  await using shell = new Shell();
-  const [first = ""] = cluster.urls;
-  const [node] = cluster.nodes;
-  const nodes = { " member": ` member --endpoints ${first}`, "10.0.0.1:8001": new URL(first).host };
-  const added = shell.paste("raftkv member add", { ...nodes, "10.0.0.4:8001": shell.host(0) });
-  const joined = shell.paste("raftkv serve --join http://10.0.0.1:8001 --listen", {
-    ...nodes,
-    "10.0.0.4:8001": shell.host(0),
-    "/var/lib/raftkv": "joined",
-  });
-  await done(added, /votes/);
-  const idAt = async (host: string) => {
-    const { members } = await node!.client.members();
-    return members.find(({ url, role }) => url === `http://${host}` && role === "voter")?.id;
-  };
-  const replacing = shell.paste("raftkv serve --join http://10.0.0.1:8001 --replaces", {
-    ...nodes,
-    "--replaces n2": `--replaces ${await idAt(shell.host(0))}`,
-    "10.0.0.2:8001": shell.host(1),
-  });
-  const id = await until("the other to vote in its place", () => idAt(shell.host(1)));
-  assertEquals((await joined.ended).code, 8);
-  await done(shell.paste("raftkv member remove", { ...nodes, n3: id }), /^removed /);
-  assertEquals((await replacing.ended).code, 8);
-  await done(
-    shell.paste("raftkv member replace", { ...nodes, "10.0.0.5:8001": shell.host(2) }),
-    /./,
-  );
-  await done(
-    shell.paste("raftkv member list", nodes),
-    /learner, votes once caught up, .*waits for the leader/,
-  );
-});
+Deno.test(
+  "[system] members come and go by the lines of the help",
+  needs("bash", BEFORE_RELEASE),
+  async () => {
+    await using cluster = await Cluster.start();
+    await using shell = new Shell();
+    const [first = ""] = cluster.urls;
+    const [node] = cluster.nodes;
+    const nodes = {
+      " member": ` member --endpoints ${first}`,
+      "10.0.0.1:8001": new URL(first).host,
+    };
+    const added = shell.paste("raftkv member add", { ...nodes, "10.0.0.4:8001": shell.host(0) });
+    const joined = shell.paste("raftkv serve --join http://10.0.0.1:8001 --listen", {
+      ...nodes,
+      "10.0.0.4:8001": shell.host(0),
+      "/var/lib/raftkv": "joined",
+    });
+    await done(added, /votes/);
+    const idAt = async (host: string) => {
+      const { members } = await node!.client.members();
+      return members.find(({ url, role }) => url === `http://${host}` && role === "voter")?.id;
+    };
+    const replacing = shell.paste("raftkv serve --join http://10.0.0.1:8001 --replaces", {
+      ...nodes,
+      "--replaces n2": `--replaces ${await idAt(shell.host(0))}`,
+      "10.0.0.2:8001": shell.host(1),
+    });
+    const id = await until("the other to vote in its place", () => idAt(shell.host(1)));
+    assertEquals((await joined.ended).code, 8);
+    await done(shell.paste("raftkv member remove", { ...nodes, n3: id }), /^removed /);
+    assertEquals((await replacing.ended).code, 8);
+    await done(
+      shell.paste("raftkv member replace", { ...nodes, "10.0.0.5:8001": shell.host(2) }),
+      /./,
+    );
+    await done(
+      shell.paste("raftkv member list", nodes),
+      /learner, votes once caught up, .*waits for the leader/,
+    );
+  },
+);
 
-needs("bash", BEFORE_RELEASE).test("a backup is restored by the line of the help", async () => {
-  await using cluster = await Cluster.start();
-  await using shell = new Shell();
-  const [first = ""] = cluster.urls;
-  const nodes = { "snapshot save": `snapshot save --node ${first}` };
-  await done(shell.paste("raftkv snapshot save", nodes), /^saved revision/);
-  await done(shell.paste("raftkv snapshot inspect", {}), /: sound, /);
-  await done(
-    shell.paste("raftkv snapshot restore", { "/var/lib/raftkv": "restored" }),
-    /./,
-    /^note: the last revision kept is 1, [^\n]*\n$/,
-  );
-});
+Deno.test(
+  "[system] a backup is restored by the line of the help",
+  needs("bash", BEFORE_RELEASE),
+  async () => {
+    await using cluster = await Cluster.start();
+    await using shell = new Shell();
+    const [first = ""] = cluster.urls;
+    const nodes = { "snapshot save": `snapshot save --node ${first}` };
+    await done(shell.paste("raftkv snapshot save", nodes), /^saved revision/);
+    await done(shell.paste("raftkv snapshot inspect", {}), /: sound, /);
+    await done(
+      shell.paste("raftkv snapshot restore", { "/var/lib/raftkv": "restored" }),
+      /./,
+      /^note: the last revision kept is 1, [^\n]*\n$/,
+    );
+  },
+);

@@ -16,23 +16,27 @@ async function packages(): Promise<Map<string, string>> {
   }));
 }
 
-needs("dpkg-query").test("what was imported comes back equal from each node", async () => {
-  const expected = await packages();
-  assert(expected.size > 0);
-  await using cluster = await Cluster.start();
-  const [first = "", ...others] = cluster.urls;
-  const stdin = Array.from(expected, ([key, value]) => `${JSON.stringify({ key, value })}\n`);
-  const imported = await raftkv(["import", "-", "--json"], {
-    endpoints: others.join(","),
-    stdin: stdin.join(""),
-  });
-  assertEquals([imported.code, imported.stderr], [0, ""]);
-  assertEquals(JSON.parse(imported.stdout).stored, expected.size);
-  for (const endpoints of [first, ...others]) {
-    const { code, stdout } = await raftkv(["export"], { endpoints });
-    assertEquals(code, 0);
-    const lines = stdout.trimEnd().split("\n").map((line) => JSON.parse(line));
-    assertEquals(new Map(lines.map(({ key, value }) => [key, value])), expected);
-    assertEquals(lines.length, expected.size);
-  }
-});
+Deno.test(
+  "[system] what was imported comes back equal from each node",
+  needs("dpkg-query"),
+  async () => {
+    const expected = await packages();
+    assert(expected.size > 0);
+    await using cluster = await Cluster.start();
+    const [first = "", ...others] = cluster.urls;
+    const stdin = Array.from(expected, ([key, value]) => `${JSON.stringify({ key, value })}\n`);
+    const imported = await raftkv(["import", "-", "--json"], {
+      endpoints: others.join(","),
+      stdin: stdin.join(""),
+    });
+    assertEquals([imported.code, imported.stderr], [0, ""]);
+    assertEquals(JSON.parse(imported.stdout).stored, expected.size);
+    for (const endpoints of [first, ...others]) {
+      const { code, stdout } = await raftkv(["export"], { endpoints });
+      assertEquals(code, 0);
+      const lines = stdout.trimEnd().split("\n").map((line) => JSON.parse(line));
+      assertEquals(new Map(lines.map(({ key, value }) => [key, value])), expected);
+      assertEquals(lines.length, expected.size);
+    }
+  },
+);

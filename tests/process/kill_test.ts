@@ -5,9 +5,13 @@ import { assert } from "@std/assert";
 import { type KillReport, killRounds } from "./kill_rounds.ts";
 import { slow } from "../support/needs.ts";
 
-slow.test("acknowledged writes survive kill -9 of the leader and of all nodes while members change, each once", async () => {
-  const kills: KillReport[] = [];
-  const onKill = (kill: KillReport) => kills.push(kill);
-  await killRounds({ rounds: 1, writes: 2_000, clients: 16, churn: true, onKill });
-  assert(kills.length === 2);
-});
+Deno.test(
+  "[system] acknowledged writes survive kill -9 of the leader and of all nodes while members change, each once",
+  slow,
+  async () => {
+    const kills: KillReport[] = [];
+    const onKill = (kill: KillReport) => kills.push(kill);
+    await killRounds({ rounds: 1, writes: 2_000, clients: 16, churn: true, onKill });
+    assert(kills.length === 2);
+  },
+);

@@ -32,8 +32,9 @@ const ADDRESSES = {
 };
 
 for (const [listen, page] of Object.entries(ADDRESSES)) {
-  needs(NETWORK_NAMESPACES).test(
-    `the page of a node that listens on ${listen} can read and write`,
+  Deno.test(
+    `[system] the page of a node that listens on ${listen} can read and write`,
+    needs(NETWORK_NAMESPACES),
     async () => {
       using directory = new TemporaryDirectory();
       const { executable, args } = nodeInvocation(MAIN, {

@@ -10,7 +10,7 @@ import { Program } from "../support/harness/program.ts";
 import { until } from "../support/harness/until.ts";
 import { LINUX, needs } from "../support/needs.ts";
 
-const { test } = needs(LINUX, "bash");
+const NEEDS = needs(LINUX, "bash");
 
 /** Prints each SIGTERM, and ends with its standard input. */
 const STEP = `trap "echo TERM" TERM; trap "" INT; echo ready $$
@@ -91,35 +91,43 @@ const STOPS = [
 ] as const;
 
 for (const [how, script, signal, sign] of STOPS) {
-  test(`a step stops ${how}`, () =>
+  Deno.test(`[system] a step stops ${how}`, NEEDS, () =>
     withScript(script, async (run) => {
       Deno.kill(sign * run.command.pid, signal);
       await assertStops(run);
     }));
 }
 
-test("a group's SIGTERM reaches a step once, and a long wait names it", () =>
-  withScript(RUN_STEP, async (run) => {
-    Deno.kill(-run.command.pid, "SIGTERM");
-    await noted(run);
-    await assertStops(run);
-  }));
+Deno.test(
+  "[system] a group's SIGTERM reaches a step once, and a long wait names it",
+  NEEDS,
+  () =>
+    withScript(RUN_STEP, async (run) => {
+      Deno.kill(-run.command.pid, "SIGTERM");
+      await noted(run);
+      await assertStops(run);
+    }),
+);
 
-test("after SIGINT, the program's SIGTERM does not depend on the witness", () =>
-  withScript(STEP, async (run) => {
-    Deno.kill(sessionOf(run.command).find(isReadyWitness)!.pid, "SIGTERM");
-    run.command.signal("SIGINT");
-    await assertStops(run);
-  }));
+Deno.test(
+  "[system] after SIGINT, the program's SIGTERM does not depend on the witness",
+  NEEDS,
+  () =>
+    withScript(STEP, async (run) => {
+      Deno.kill(sessionOf(run.command).find(isReadyWitness)!.pid, "SIGTERM");
+      run.command.signal("SIGINT");
+      await assertStops(run);
+    }),
+);
 
-test("a suspended step stops", () =>
+Deno.test("[system] a suspended step stops", NEEDS, () =>
   withScript(RUN_STEP, async (run) => {
     Deno.kill(run.step, "SIGSTOP");
     run.command.signal("SIGTERM");
     await assertStops(run);
   }));
 
-test("the orphan of a nested lock stops", () =>
+Deno.test("[system] the orphan of a nested lock stops", NEEDS, () =>
   withScript(
     `"$@" inner -- bash -c 'bash -c "$STEP" <&0 &'; echo left; sleep 600`,
     async (run) => {
@@ -129,36 +137,48 @@ test("the orphan of a nested lock stops", () =>
     },
   ));
 
-test("a trap's clean-up runs to its end, and what the trap leaves behind stops", () => {
-  const trap = "head -n 1; sleep 600 & exit";
-  const script = `bash -c 'trap "${trap}" TERM; sh -c "echo ready $$; exec sleep 600"'; :`;
-  return withScript(script, async (run) => {
-    run.command.signal("SIGTERM");
-    await noted(run);
-    await run.command.input("cleaned\n");
-    await until("the end", () => run.command.hasEnded);
-    assert(run.command.stdout.includes("cleaned"));
-  });
-});
+Deno.test(
+  "[system] a trap's clean-up runs to its end, and what the trap leaves behind stops",
+  NEEDS,
+  () => {
+    const trap = "head -n 1; sleep 600 & exit";
+    const script = `bash -c 'trap "${trap}" TERM; sh -c "echo ready $$; exec sleep 600"'; :`;
+    return withScript(script, async (run) => {
+      run.command.signal("SIGTERM");
+      await noted(run);
+      await run.command.input("cleaned\n");
+      await until("the end", () => run.command.hasEnded);
+      assert(run.command.stdout.includes("cleaned"));
+    });
+  },
+);
 
-test("a step is left to its program until the lock is lost", () =>
-  withScript(`trap : TERM; ${RUN_STEP}`, async (run) => {
-    run.command.signal("SIGTERM");
-    await noted(run);
-    assertEquals(run.command.stdout.match(/TERM/), null);
-    await run.kv.deleteRange({ prefix: "raftkv/locks/" });
-    await printed(run, "TERM");
-    await run.command.input("");
-    assertEquals((await run.command.ended).code, 1);
-  }));
+Deno.test(
+  "[system] a step is left to its program until the lock is lost",
+  NEEDS,
+  () =>
+    withScript(`trap : TERM; ${RUN_STEP}`, async (run) => {
+      run.command.signal("SIGTERM");
+      await noted(run);
+      assertEquals(run.command.stdout.match(/TERM/), null);
+      await run.kv.deleteRange({ prefix: "raftkv/locks/" });
+      await printed(run, "TERM");
+      await run.command.input("");
+      assertEquals((await run.command.ended).code, 1);
+    }),
+);
 
-test("a loss also reaches a step that has started during the wait", () =>
-  withScript(`trap '${RUN_STEP}' TERM; sleep 600 & echo ready $!; wait`, async (run) => {
-    run.command.signal("SIGTERM");
-    await printed(run, "\nready");
-    await run.kv.deleteRange({ prefix: "raftkv/locks/" });
-    await printed(run, "TERM");
-  }));
+Deno.test(
+  "[system] a loss also reaches a step that has started during the wait",
+  NEEDS,
+  () =>
+    withScript(`trap '${RUN_STEP}' TERM; sleep 600 & echo ready $!; wait`, async (run) => {
+      run.command.signal("SIGTERM");
+      await printed(run, "\nready");
+      await run.kv.deleteRange({ prefix: "raftkv/locks/" });
+      await printed(run, "TERM");
+    }),
+);
 
 /** Time stands still for the delays of `lock`, so that they outlast any test. */
 const ENDLESS_DELAYS = { uptime: "stops at SIGTERM" };
@@ -174,7 +194,7 @@ async function stopAndSweep(run: Run): Promise<void> {
   await printed(run, "swept");
 }
 
-test("a service that the clean-up starts has time to call setsid", () => {
+Deno.test("[system] a service that the clean-up starts has time to call setsid", NEEDS, () => {
   const service = `sh -c "read line; exec setsid echo detached" <&0 &`;
   const script = `${REPORT_SWEEP} trap '${service}' EXIT; echo ready $$; wait`;
   return withScript(script, async (run) => {
@@ -185,86 +205,122 @@ test("a service that the clean-up starts has time to call setsid", () => {
   }, ENDLESS_DELAYS);
 });
 
-test("a worker that has got SIGTERM from its script finishes its shutdown under the lock", () => {
-  // Like `process.once`, the worker has no handler after the first signal.
-  const worker = `trap "exec head -n 1" TERM; echo ready $$; while :; do read -t 0.02; done`;
-  const passOn = `kill $!; until grep -q head /proc/$!/comm; do :; done`;
-  const script = `${REPORT_SWEEP} bash -c '${worker}' <&0 & trap '${passOn}' EXIT; wait`;
-  return withScript(script, async (run) => {
-    await stopAndSweep(run);
-    assertEquals(await run.kv.count(), 1);
-    await run.command.input("flushed\n");
-    await until("the end", () => run.command.hasEnded);
-    assert(run.command.stdout.includes("flushed"));
-  }, ENDLESS_DELAYS);
-});
+Deno.test(
+  "[system] a worker that has got SIGTERM from its script finishes its shutdown under the lock",
+  NEEDS,
+  () => {
+    // Like `process.once`, the worker has no handler after the first signal.
+    const worker = `trap "exec head -n 1" TERM; echo ready $$; while :; do read -t 0.02; done`;
+    const passOn = `kill $!; until grep -q head /proc/$!/comm; do :; done`;
+    const script = `${REPORT_SWEEP} bash -c '${worker}' <&0 & trap '${passOn}' EXIT; wait`;
+    return withScript(script, async (run) => {
+      await stopAndSweep(run);
+      assertEquals(await run.kv.count(), 1);
+      await run.command.input("flushed\n");
+      await until("the end", () => run.command.hasEnded);
+      assert(run.command.stdout.includes("flushed"));
+    }, ENDLESS_DELAYS);
+  },
+);
 
-test("a loss ends both delays, also for an orphan that is born after it", () => {
-  const worker = `trap "sleep 600 & exit" TERM; echo ready $$; while :; do read -t 0.02; done`;
-  const script = `${REPORT_SWEEP} bash -c '${worker}' <&0 & trap 'sleep 600 &' EXIT; wait`;
-  return withScript(script, async (run) => {
-    await stopAndSweep(run);
-    await run.kv.deleteRange({ prefix: "raftkv/locks/" });
-    await until("the end", () => run.command.hasEnded);
-    assertEquals([(await run.command.ended).code, sessionOf(run.command)], [1, []]);
-  }, ENDLESS_DELAYS);
-});
+Deno.test(
+  "[system] a loss ends both delays, also for an orphan that is born after it",
+  NEEDS,
+  () => {
+    const worker = `trap "sleep 600 & exit" TERM; echo ready $$; while :; do read -t 0.02; done`;
+    const script = `${REPORT_SWEEP} bash -c '${worker}' <&0 & trap 'sleep 600 &' EXIT; wait`;
+    return withScript(script, async (run) => {
+      await stopAndSweep(run);
+      await run.kv.deleteRange({ prefix: "raftkv/locks/" });
+      await until("the end", () => run.command.hasEnded);
+      assertEquals([(await run.command.ended).code, sessionOf(run.command)], [1, []]);
+    }, ENDLESS_DELAYS);
+  },
+);
 
 for (const uptime of ["of a container", "unreadable"]) {
-  test(`the step of a nested script is not taken for a clean-up (uptime ${uptime})`, () =>
-    withScript(`bash -c 'trap : TERM; ${RUN_STEP}'; :`, async (run) => {
-      run.command.signal("SIGTERM");
-      await assertStops(run);
-    }, { uptime }));
+  Deno.test(
+    `[system] the step of a nested script is not taken for a clean-up (uptime ${uptime})`,
+    NEEDS,
+    () =>
+      withScript(`bash -c 'trap : TERM; ${RUN_STEP}'; :`, async (run) => {
+        run.command.signal("SIGTERM");
+        await assertStops(run);
+      }, { uptime }),
+  );
 }
 
-test("a group's SIGTERM reaches a step once with the uptime of a container", () =>
-  withScript(RUN_STEP, async (run) => {
-    Deno.kill(-run.command.pid, "SIGTERM");
-    await noted(run);
-    await assertStops(run);
-  }, { uptime: "of a container" }));
+Deno.test(
+  "[system] a group's SIGTERM reaches a step once with the uptime of a container",
+  NEEDS,
+  () =>
+    withScript(RUN_STEP, async (run) => {
+      Deno.kill(-run.command.pid, "SIGTERM");
+      await noted(run);
+      await assertStops(run);
+    }, { uptime: "of a container" }),
+);
 
-test("the guide's script cleans up without waiting for its long step", async () => {
-  const guide = await Deno.readTextFile(
-    new URL("../../docs/guides/coordination.md", import.meta.url),
-  );
-  const [script] = /^trap [^`]+/m.exec(guide)!;
-  const functions = `clean_up() { echo cleaned; }; long_step() { echo ready $$; sleep 600; }`;
-  await withScript(`${functions}\n${script}`, async ({ command }) => {
-    command.signal("SIGTERM");
-    await until("the end", () => command.hasEnded);
-    assertEquals([command.stdout.match(/cleaned/g), sessionOf(command)], [["cleaned"], []]);
-  });
-});
+Deno.test(
+  "[system] the guide's script cleans up without waiting for its long step",
+  NEEDS,
+  async () => {
+    const guide = await Deno.readTextFile(
+      new URL("../../docs/guides/coordination.md", import.meta.url),
+    );
+    const [script] = /^trap [^`]+/m.exec(guide)!;
+    const functions = `clean_up() { echo cleaned; }; long_step() { echo ready $$; sleep 600; }`;
+    await withScript(`${functions}\n${script}`, async ({ command }) => {
+      command.signal("SIGTERM");
+      await until("the end", () => command.hasEnded);
+      assertEquals([command.stdout.match(/cleaned/g), sessionOf(command)], [["cleaned"], []]);
+    });
+  },
+);
 
-test("a daemon is spared", () =>
-  withScript(`setsid ${RUN_STEP}`, async (run) => {
-    run.command.signal("SIGTERM");
-    await assertSpared(run);
-  }));
+Deno.test(
+  "[system] a daemon is spared",
+  NEEDS,
+  () =>
+    withScript(`setsid ${RUN_STEP}`, async (run) => {
+      run.command.signal("SIGTERM");
+      await assertSpared(run);
+    }),
+);
 
-test("a process of the same group is spared without a proof", () =>
-  withScript(`(env -i bash -c "$STEP" <&0 &); echo left; sleep 600`, async (run) => {
-    await printed(run, "left");
-    run.command.signal("SIGTERM");
-    await assertSpared(run);
-  }));
+Deno.test(
+  "[system] a process of the same group is spared without a proof",
+  NEEDS,
+  () =>
+    withScript(`(env -i bash -c "$STEP" <&0 &); echo left; sleep 600`, async (run) => {
+      await printed(run, "left");
+      run.command.signal("SIGTERM");
+      await assertSpared(run);
+    }),
+);
 
-test("the steps of a program that ends by itself are spared", () =>
-  withScript(`sleep 600 & echo ready $!; read`, async (run) => {
-    await run.command.write("\n");
-    await assertSpared(run);
-  }));
+Deno.test(
+  "[system] the steps of a program that ends by itself are spared",
+  NEEDS,
+  () =>
+    withScript(`sleep 600 & echo ready $!; read`, async (run) => {
+      await run.command.write("\n");
+      await assertSpared(run);
+    }),
+);
 
-test("with few permissions, a loss stops only the program", () =>
-  withScript(RUN_STEP, async (run) => {
-    await run.kv.deleteRange({ prefix: "raftkv/locks/" });
-    await until("the exit", () => processStat(run.command.pid) === null);
-    await assertSpared(run);
-  }, { permissions: ["-NRE", "--allow-run"] }));
+Deno.test(
+  "[system] with few permissions, a loss stops only the program",
+  NEEDS,
+  () =>
+    withScript(RUN_STEP, async (run) => {
+      await run.kv.deleteRange({ prefix: "raftkv/locks/" });
+      await until("the exit", () => processStat(run.command.pid) === null);
+      await assertSpared(run);
+    }, { permissions: ["-NRE", "--allow-run"] }),
+);
 
-test("a reused id gets no signal", async () => {
+Deno.test("[system] a reused id gets no signal", NEEDS, async () => {
   await using other = new Program("cat", []);
   sendIfSame({ ...processStat(other.pid)!, startTicks: 0 }, "SIGKILL");
   await other.input("");

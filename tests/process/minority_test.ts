@@ -64,13 +64,17 @@ async function testMinority(cluster: Cluster, survivor: ServedNode): Promise<voi
   assertEquals((await client.health()).status, "ok");
 }
 
-slow.test("a leader left alone answers 503 until another node is back", async () => {
+Deno.test("[system] a leader left alone answers 503 until another node is back", slow, async () => {
   await using cluster = await Cluster.start();
   await testMinority(cluster, await cluster.leader());
 });
 
-slow.test("a follower left alone answers 503 until another node is back", async () => {
-  await using cluster = await Cluster.start();
-  const leader = await cluster.leader();
-  for (const node of cluster.nodes) if (node !== leader) return await testMinority(cluster, node);
-});
+Deno.test(
+  "[system] a follower left alone answers 503 until another node is back",
+  slow,
+  async () => {
+    await using cluster = await Cluster.start();
+    const leader = await cluster.leader();
+    for (const node of cluster.nodes) if (node !== leader) return await testMinority(cluster, node);
+  },
+);

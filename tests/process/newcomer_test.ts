@@ -105,14 +105,14 @@ function* inTurn({ nodes }: Cluster, lines: Lines): Generator<[ServedNode, ...Li
   for (const [at, line] of lines.entries()) yield [nodes[at % nodes.length]!, ...line];
 }
 
-needs("curl").test("every line for curl works, whichever node it asks", async () => {
+Deno.test("[system] every line for curl works, whichever node it asks", needs("curl"), async () => {
   await using cluster = await Cluster.startSteady();
   for (const [node, line, prints] of inTurn(cluster, CURL_LINES)) {
     assertMatch(await curl(argsFor(node, line)), prints, `${node.id}: ${line}`);
   }
 });
 
-needs("curl").test("every line for curl under /v1 works", async () => {
+Deno.test("[system] every line for curl under /v1 works", needs("curl"), async () => {
   await using cluster = await Cluster.startSteady();
   const [node] = cluster.nodes;
   assert(node !== undefined);
@@ -123,16 +123,20 @@ needs("curl").test("every line for curl under /v1 works", async () => {
   }
 });
 
-heavy.test("every line for raftkv works, whichever node it asks, and prints what it should", async () => {
-  await using cluster = await Cluster.startSteady();
-  for (const [node, line, prints] of inTurn(cluster, RAFTKV_LINES)) {
-    const { code, stdout, stderr } = await raftkv(argsFor(node, line), { endpoints: node.url });
-    assertEquals([code, stderr], [0, ""], `${node.id}: ${line}`);
-    assertMatch(stdout, prints, `${node.id}: ${line}`);
-  }
-  assertEquals(await raftkv(["get", "db.host"], { endpoints: cluster.urls.join() }), {
-    code: 4,
-    stdout: "",
-    stderr: "error: No such key: db.host\n",
-  });
-});
+Deno.test(
+  "every line for raftkv works, whichever node it asks, and prints what it should",
+  heavy,
+  async () => {
+    await using cluster = await Cluster.startSteady();
+    for (const [node, line, prints] of inTurn(cluster, RAFTKV_LINES)) {
+      const { code, stdout, stderr } = await raftkv(argsFor(node, line), { endpoints: node.url });
+      assertEquals([code, stderr], [0, ""], `${node.id}: ${line}`);
+      assertMatch(stdout, prints, `${node.id}: ${line}`);
+    }
+    assertEquals(await raftkv(["get", "db.host"], { endpoints: cluster.urls.join() }), {
+      code: 4,
+      stdout: "",
+      stderr: "error: No such key: db.host\n",
+    });
+  },
+);

@@ -28,8 +28,9 @@ async function assertServes(port: number): Promise<void> {
   assertEquals(snapshot.status, 200, await snapshot.text());
 }
 
-needs("bash").test(
-  "a node with 256 open files serves while 1,000 clients stay, and after they left",
+Deno.test(
+  "[system] a node with 256 open files serves while 1,000 clients stay, and after they left",
+  needs("bash"),
   async () => {
     using directory = new TemporaryDirectory();
     await using node = serve(directory.path, `${directory.path}/n1`);
@@ -44,7 +45,7 @@ needs("bash").test(
   },
 );
 
-needs("bash").test("a node reports an error of accept, and goes on", async () => {
+Deno.test("[system] a node reports an error of accept, and goes on", needs("bash"), async () => {
   using directory = new TemporaryDirectory();
   // Without a directory, the node keeps no descriptors free.
   await using node = serve(directory.path, ":memory:");

@@ -13,8 +13,9 @@ import { shown } from "./cluster_task.ts";
 const CONFIG = fileURLToPath(new URL("../../deno.json", import.meta.url));
 const TASK = new URL("../../cli/task.ts", import.meta.url).href;
 
-needs(LINUX).test(
-  "the task reads files and runs programs in the user's folder",
+Deno.test(
+  "[system] the task reads files and runs programs in the user's folder",
+  needs(LINUX),
   () =>
     withNode(async ({ env, kv }) => {
       using folder = new TemporaryDirectory();
@@ -59,7 +60,7 @@ needs(LINUX).test(
     }),
 );
 
-slow.test("the tasks keep sight of the data in the project's folder", async () => {
+Deno.test("[system] the tasks keep sight of the data in the project's folder", slow, async () => {
   using project = new TemporaryDirectory();
   using ports = new Ports();
   const root = Deno.realPathSync(project.path);

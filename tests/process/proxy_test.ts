@@ -39,7 +39,7 @@ async function done(program: Program): Promise<string> {
   return program.stdout;
 }
 
-heavy.test("commands and nodes reach this machine past the proxy", async () => {
+Deno.test("commands and nodes reach this machine past the proxy", heavy, async () => {
   await using proxy = new Proxy();
   using ports = new Ports();
   const directory = Deno.makeTempDirSync({ prefix: "raftkv_" });
@@ -65,22 +65,37 @@ heavy.test("commands and nodes reach this machine past the proxy", async () => {
   assertEquals(proxy.asked, []);
 });
 
-heavy.test("what a proxy keeps from other machines is told with its name and the way past it", async () => {
-  await using proxy = new Proxy();
-  for (const verb of ["get a", "health"]) {
-    const line = ["raftkv", ...verb.split(" "), "--node", "http://n1.test:8001", "--timeout", "3s"];
-    await using program = task(line, { env: proxy.env });
-    assertEquals((await program.ended).code, 1);
-    const hint = `sent through the proxy ${proxy.host} of HTTP_PROXY; NO_PROXY=n1.test bypasses it`;
-    assertStringIncludes(program.stdout + program.stderr, hint);
-  }
-});
+Deno.test(
+  "what a proxy keeps from other machines is told with its name and the way past it",
+  heavy,
+  async () => {
+    await using proxy = new Proxy();
+    for (const verb of ["get a", "health"]) {
+      const line = [
+        "raftkv",
+        ...verb.split(" "),
+        "--node",
+        "http://n1.test:8001",
+        "--timeout",
+        "3s",
+      ];
+      await using program = task(line, { env: proxy.env });
+      assertEquals((await program.ended).code, 1);
+      const hint =
+        `sent through the proxy ${proxy.host} of HTTP_PROXY; NO_PROXY=n1.test bypasses it`;
+      assertStringIncludes(program.stdout + program.stderr, hint);
+    }
+  },
+);
 
-heavy.test("the clients reach this machine past the proxy, even if they may not read its variable", async () => {
-  await using proxy = new Proxy();
-  await using site = new InProcessCluster();
-  const { url } = await site.start();
-  const script = `
+Deno.test(
+  "the clients reach this machine past the proxy, even if they may not read its variable",
+  heavy,
+  async () => {
+    await using proxy = new Proxy();
+    await using site = new InProcessCluster();
+    const { url } = await site.start();
+    const script = `
     import { connect } from "@raftkv/client";
     import { openKv } from "@raftkv/denokv";
     await using client = connect({ endpoints: ["${url}"], timeoutMs: 60_000 });
@@ -91,10 +106,11 @@ heavy.test("the clients reach this machine past the proxy, even if they may not 
       console.log(value);
       break;
     }`;
-  for (const permission of ["--allow-env", "--allow-env=RAFTKV_*,DENO_KV_*"]) {
-    const args = ["run", "--quiet", "--allow-net", permission, "-"];
-    await using program = new Program(Deno.execPath(), args, { env: proxy.env });
-    await program.input(script);
-    assertEquals([await done(program), proxy.asked], ["seen\n", []]);
-  }
-});
+    for (const permission of ["--allow-env", "--allow-env=RAFTKV_*,DENO_KV_*"]) {
+      const args = ["run", "--quiet", "--allow-net", permission, "-"];
+      await using program = new Program(Deno.execPath(), args, { env: proxy.env });
+      await program.input(script);
+      assertEquals([await done(program), proxy.asked], ["seen\n", []]);
+    }
+  },
+);

@@ -51,13 +51,15 @@ function assertSameTable(
   });
 }
 
-needs(LINUX, "python3").test(
-  "a wrapped program gets each signal once",
+Deno.test(
+  "[system] a wrapped program gets each signal once",
+  needs(LINUX, "python3"),
   () => assertSameTable(RAFTKV),
 );
 
-needs(LINUX, "python3").test(
-  "a program gets each signal once through deno task",
+Deno.test(
+  "[system] a program gets each signal once through deno task",
+  needs(LINUX, "python3"),
   () =>
     assertSameTable([Deno.execPath(), "task", "--quiet", "raftkv"], {
       commands: COMMANDS.slice(0, 1),
@@ -65,8 +67,9 @@ needs(LINUX, "python3").test(
     }),
 );
 
-needs(LINUX, "python3", "node").test(
-  "a program gets each signal once through npm's launcher",
+Deno.test(
+  "[system] a program gets each signal once through npm's launcher",
+  needs(LINUX, "python3", "node"),
   async () => {
     using files = new TemporaryDirectory();
     await buildCli(files.path);
@@ -103,65 +106,94 @@ function raftkv(line: string): string[] {
   return [...RAFTKV, ...`${line} --timeout 60s --`.split(" ")];
 }
 
-const { test } = needs(LINUX, "bash");
+const NEEDS = needs(LINUX, "bash");
 
-test("lock turns a request to stop into one SIGTERM, and holds on until its program ends", () =>
-  withNode(async ({ env, kv }) => {
-    const requests = [["SIGHUP", 1], ["SIGINT", 1], ["SIGTERM", 1], ["SIGTERM", -1]] as const;
-    const holders = () => Array.fromAsync(kv.list({ prefix: "" }));
-    for (const [signal, sign] of requests) {
-      await using command = await start(raftkv("lock job --ttl 600"), env);
-      Deno.kill(sign * command.pid, signal);
-      await until("SIGTERM", () => command.stdout.includes("TERM"));
-      assertEquals([await received(command), (await holders()).length], [["TERM"], 1]);
-      await command.input("");
-      assertEquals([(await command.ended).code, await holders()], [0, []]);
-    }
-  }));
+Deno.test(
+  "[system] lock turns a request to stop into one SIGTERM, and holds on until its program ends",
+  NEEDS,
+  () =>
+    withNode(async ({ env, kv }) => {
+      const requests = [["SIGHUP", 1], ["SIGINT", 1], ["SIGTERM", 1], ["SIGTERM", -1]] as const;
+      const holders = () => Array.fromAsync(kv.list({ prefix: "" }));
+      for (const [signal, sign] of requests) {
+        await using command = await start(raftkv("lock job --ttl 600"), env);
+        Deno.kill(sign * command.pid, signal);
+        await until("SIGTERM", () => command.stdout.includes("TERM"));
+        assertEquals([await received(command), (await holders()).length], [["TERM"], 1]);
+        await command.input("");
+        assertEquals([(await command.ended).code, await holders()], [0, []]);
+      }
+    }),
+);
 
-test("a lost lock stops its program under nohup, too", () =>
-  withNode(async ({ env, kv }) => {
-    await using command = await start(["nohup", ...raftkv("lock job --ttl 600")], env);
-    Deno.kill(-command.pid, "SIGHUP");
-    for await (const { key } of kv.list({ prefix: "" })) await kv.delete(key);
-    await until("SIGTERM", () => command.stdout.includes("TERM"));
-    await command.input("");
-    assertEquals((await command.ended).code, 1);
-  }));
-
-test("register has deleted its key when SIGTERM or SIGQUIT reaches the program", () =>
-  withNode(async ({ env, kv }) => {
-    for (const name of ["TERM", "QUIT"] as const) {
-      const line = ["env", "--default-signal", ...raftkv("register s/a url --ttl 600")];
-      await using command = await start(line, env);
-      assert(await kv.get("s/a"));
-      command.signal(`SIG${name}`);
-      await until(name, () => command.stdout.includes(name));
-      assertEquals(await kv.get("s/a"), null);
-      await command.input("");
-      await command.ended;
-    }
-  }));
-
-test("no signal is lost if the program leaves the group, or no shell may run", () =>
-  withNode(async ({ env }) => {
-    const restricted = [Deno.execPath(), "run", "-NRE", "--allow-run=bash", MAIN, "run", "a", "--"];
-    for (const [line, sign] of [[[...raftkv("run a"), "setsid"], -1], [restricted, 1]] as const) {
-      await using command = await start(line, { ...env, LD_LIBRARY_PATH: "" });
-      Deno.kill(sign * command.pid, "SIGTERM");
+Deno.test(
+  "[system] a lost lock stops its program under nohup, too",
+  NEEDS,
+  () =>
+    withNode(async ({ env, kv }) => {
+      await using command = await start(["nohup", ...raftkv("lock job --ttl 600")], env);
+      Deno.kill(-command.pid, "SIGHUP");
+      for await (const { key } of kv.list({ prefix: "" })) await kv.delete(key);
       await until("SIGTERM", () => command.stdout.includes("TERM"));
       await command.input("");
-      assertEquals((await command.ended).code, 0);
-    }
-  }));
+      assertEquals((await command.ended).code, 1);
+    }),
+);
 
-test("without a program, SIGQUIT ends a command only after its key is gone", () =>
-  withNode(async ({ env, kv }) => {
-    for (const line of ["register s/a url", "lock job"]) {
-      const args = ["--default-signal", ...raftkv(`${line} --ttl 600`).slice(0, -1)];
-      await using command = new Program("env", args, { env });
-      await until("the key", () => command.stdout !== "");
-      command.signal("SIGQUIT");
-      assertEquals([(await command.ended).code, await kv.count()], [131, 0]);
-    }
-  }));
+Deno.test(
+  "[system] register has deleted its key when SIGTERM or SIGQUIT reaches the program",
+  NEEDS,
+  () =>
+    withNode(async ({ env, kv }) => {
+      for (const name of ["TERM", "QUIT"] as const) {
+        const line = ["env", "--default-signal", ...raftkv("register s/a url --ttl 600")];
+        await using command = await start(line, env);
+        assert(await kv.get("s/a"));
+        command.signal(`SIG${name}`);
+        await until(name, () => command.stdout.includes(name));
+        assertEquals(await kv.get("s/a"), null);
+        await command.input("");
+        await command.ended;
+      }
+    }),
+);
+
+Deno.test(
+  "[system] no signal is lost if the program leaves the group, or no shell may run",
+  NEEDS,
+  () =>
+    withNode(async ({ env }) => {
+      const restricted = [
+        Deno.execPath(),
+        "run",
+        "-NRE",
+        "--allow-run=bash",
+        MAIN,
+        "run",
+        "a",
+        "--",
+      ];
+      for (const [line, sign] of [[[...raftkv("run a"), "setsid"], -1], [restricted, 1]] as const) {
+        await using command = await start(line, { ...env, LD_LIBRARY_PATH: "" });
+        Deno.kill(sign * command.pid, "SIGTERM");
+        await until("SIGTERM", () => command.stdout.includes("TERM"));
+        await command.input("");
+        assertEquals((await command.ended).code, 0);
+      }
+    }),
+);
+
+Deno.test(
+  "[system] without a program, SIGQUIT ends a command only after its key is gone",
+  NEEDS,
+  () =>
+    withNode(async ({ env, kv }) => {
+      for (const line of ["register s/a url", "lock job"]) {
+        const args = ["--default-signal", ...raftkv(`${line} --ttl 600`).slice(0, -1)];
+        await using command = new Program("env", args, { env });
+        await until("the key", () => command.stdout !== "");
+        command.signal("SIGQUIT");
+        assertEquals([(await command.ended).code, await kv.count()], [131, 0]);
+      }
+    }),
+);

@@ -61,7 +61,7 @@ async function seesFreeSpace(kv: Kv): Promise<void> {
   assertExists(disk.freeBytes);
 }
 
-slow.test("a node sees its free disk space, however it is started", async (t) => {
+Deno.test("[system] a node sees its free disk space, however it is started", slow, async (t) => {
   for (const [way, permissions] of Object.entries({ ...WAYS, "the fewest permissions": FEWEST })) {
     await t.step(way, () => withNode((data) => serve(permissions, data), seesFreeSpace));
   }
@@ -96,22 +96,27 @@ async function hasQuotaOf1GiB(kv: Kv): Promise<void> {
   assertEquals((await until("the status", () => kv.status())).memory?.quotaBytes, 134 * 2 ** 20);
 }
 
-needs(LINUX, MOUNTS).test("the default quota follows the cgroup's limit", async (t) => {
-  for (const [way, permissions] of Object.entries(WAYS)) {
+Deno.test(
+  "[system] the default quota follows the cgroup's limit",
+  needs(LINUX, MOUNTS),
+  async (t) => {
+    for (const [way, permissions] of Object.entries(WAYS)) {
+      await t.step(
+        way,
+        () =>
+          withNode((data) => [...limitedAt("root"), ...serve(permissions, data)], hasQuotaOf1GiB),
+      );
+    }
     await t.step(
-      way,
-      () => withNode((data) => [...limitedAt("root"), ...serve(permissions, data)], hasQuotaOf1GiB),
+      "the fewest permissions, without parents",
+      () => withNode((data) => [...limitedAt("own"), ...serve(FEWEST, data)], hasQuotaOf1GiB),
     );
-  }
-  await t.step(
-    "the fewest permissions, without parents",
-    () => withNode((data) => [...limitedAt("own"), ...serve(FEWEST, data)], hasQuotaOf1GiB),
-  );
-  await t.step("the task cluster", async () => {
-    using ports = new Ports();
-    await withNode((data) => [
-      ...[...limitedAt("root"), ...run(permissionsIn(project.tasks.cluster.command))],
-      ...["cluster", "--json", "--ports", `${ports.numbers[0]}`, "--data", data],
-    ], hasQuotaOf1GiB);
-  });
-});
+    await t.step("the task cluster", async () => {
+      using ports = new Ports();
+      await withNode((data) => [
+        ...[...limitedAt("root"), ...run(permissionsIn(project.tasks.cluster.command))],
+        ...["cluster", "--json", "--ports", `${ports.numbers[0]}`, "--data", data],
+      ], hasQuotaOf1GiB);
+    });
+  },
+);

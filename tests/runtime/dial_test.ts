@@ -31,8 +31,9 @@ Deno.test("a TLS socket whose connection is refused is never freed", async () =>
   });
 });
 
-needs(NETWORK_NAMESPACES).test(
-  "the lookup of an aborted fetch goes on, and is not shared",
+Deno.test(
+  "[system] the lookup of an aborted fetch goes on, and is not shared",
+  needs(NETWORK_NAMESPACES),
   async () => {
     using files = new TemporaryDirectory();
     const resolver = files.write("resolv.conf", "nameserver 127.0.0.1\noptions timeout:30\n");
@@ -63,8 +64,9 @@ needs(NETWORK_NAMESPACES).test(
   },
 );
 
-needs(NETWORK_NAMESPACES).test(
-  "a TLS connection that is closed in its handshake keeps its socket",
+Deno.test(
+  "[system] a TLS connection that is closed in its handshake keeps its socket",
+  needs(NETWORK_NAMESPACES),
   async () => {
     const kept = await resultOfScript(
       `const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
@@ -83,8 +85,9 @@ needs(NETWORK_NAMESPACES).test(
   },
 );
 
-needs(NETWORK_NAMESPACES).test(
-  "the permission for a name covers only its first address",
+Deno.test(
+  "[system] the permission for a name covers only its first address",
+  needs(NETWORK_NAMESPACES),
   async () => {
     using files = new TemporaryDirectory();
     const hosts = files.write("hosts", "127.0.0.4 kv.test\n127.0.0.5 kv.test\n");

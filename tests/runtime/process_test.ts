@@ -25,21 +25,25 @@ Deno.test("a process cannot revoke a part of a permission", async () => {
   });
 });
 
-needs(LINUX).test("the permission to read does not open the limits of the process", async () => {
-  const script = `try {
+Deno.test(
+  "[system] the permission to read does not open the limits of the process",
+  needs(LINUX),
+  async () => {
+    const script = `try {
     Deno.readTextFileSync("/proc/self/limits");
     console.log('"read"');
   } catch (error) {
     console.log(JSON.stringify(error.name));
   }`;
-  assertEquals(await resultOfScript(script, { flags: ["--allow-all"] }), "read");
-  assertFault(await resultOfScript(script, { flags: ["--allow-read"] }) !== "read", {
-    "server/host/system_resources.ts":
-      "freeDescriptors can read the limit instead of opening files",
-  });
-});
+    assertEquals(await resultOfScript(script, { flags: ["--allow-all"] }), "read");
+    assertFault(await resultOfScript(script, { flags: ["--allow-read"] }) !== "read", {
+      "server/host/system_resources.ts":
+        "freeDescriptors can read the limit instead of opening files",
+    });
+  },
+);
 
-needs(LINUX).test("the error of a file that is too large has no code", async () => {
+Deno.test("[system] the error of a file that is too large has no code", needs(LINUX), async () => {
   const { code, message } = await resultOfScript(
     `await Deno.writeFile("large", new Uint8Array(2 ** 21)).catch(({ code, message }) =>
       console.log(JSON.stringify({ code, message }))
@@ -52,15 +56,19 @@ needs(LINUX).test("the error of a file that is too large has no code", async () 
   });
 });
 
-needs(LINUX).test("a listener for one signal ends the ignoring of SIGHUP", async () => {
-  const signal = await resultOfScript(
-    `Deno.addSignalListener("SIGTERM", () => {});
+Deno.test(
+  "[system] a listener for one signal ends the ignoring of SIGHUP",
+  needs(LINUX),
+  async () => {
+    const signal = await resultOfScript(
+      `Deno.addSignalListener("SIGTERM", () => {});
     const { signal } = await new Deno.Command("sh", { args: ["-c", "kill -HUP $$"] }).output();
     console.log(JSON.stringify(signal));`,
-    { flags: ["--allow-run"], limits: "trap '' HUP" },
-  );
-  assertFault(signal === "SIGHUP", { "cli/system.ts": "an ignored SIGHUP needs no listener" });
-});
+      { flags: ["--allow-run"], limits: "trap '' HUP" },
+    );
+    assertFault(signal === "SIGHUP", { "cli/system.ts": "an ignored SIGHUP needs no listener" });
+  },
+);
 
 Deno.test("a worker does not run the modules of --preload", async () => {
   using files = new TemporaryDirectory();

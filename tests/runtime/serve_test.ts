@@ -26,9 +26,12 @@ Deno.test("Deno.serve has no option for a timeout or a limit of connections", as
   assertFault(!names.some((name) => /timeout|idle|limit|max/i.test(name)), OWN_LISTENER);
 });
 
-needs(LINUX).test("Deno.serve ends when it has no file descriptor for a client", async () => {
-  const outcome = await resultOfScript(
-    `const end = (outcome) => (console.log(JSON.stringify(outcome)), Deno.exit());
+Deno.test(
+  "[system] Deno.serve ends when it has no file descriptor for a client",
+  needs(LINUX),
+  async () => {
+    const outcome = await resultOfScript(
+      `const end = (outcome) => (console.log(JSON.stringify(outcome)), Deno.exit());
     const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, () => new Response());
     server.finished.then(() => end("ended"), () => end("ended"));
     onunhandledrejection = ({ reason }) => end(/os error 24/.test(reason) ? "ended" : String(reason));
@@ -41,15 +44,19 @@ needs(LINUX).test("Deno.serve ends when it has no file descriptor for a client",
     }
     await Deno.connect(server.addr);
     setTimeout(() => end("serves"), 60_000);`,
-    { flags: ["--allow-read", "--allow-net=127.0.0.1"], limits: "ulimit -n 128" },
-  );
-  assert(outcome === "ended" || outcome === "serves", String(outcome));
-  assertFault(outcome === "ended", OWN_LISTENER);
-});
+      { flags: ["--allow-read", "--allow-net=127.0.0.1"], limits: "ulimit -n 128" },
+    );
+    assert(outcome === "ended" || outcome === "serves", String(outcome));
+    assertFault(outcome === "ended", OWN_LISTENER);
+  },
+);
 
-needs(LINUX).test("a server of node:http2 uses freed memory at a client's GOAWAY", async () => {
-  const { code, signal, stdout, stderr } = await runScript(
-    `import { once } from "node:events";
+Deno.test(
+  "[system] a server of node:http2 uses freed memory at a client's GOAWAY",
+  needs(LINUX),
+  async () => {
+    const { code, signal, stdout, stderr } = await runScript(
+      `import { once } from "node:events";
     import { connect, createServer } from "node:http2";
     const server = createServer((_request, response) => response.end());
     await once(server.listen(0, "127.0.0.1"), "listening");
@@ -60,16 +67,17 @@ needs(LINUX).test("a server of node:http2 uses freed memory at a client's GOAWAY
     client.goaway();
     await once(session, "close");
     Deno.exit();`,
-    {
-      flags: ["--allow-net=127.0.0.1"],
-      // glibc overwrites all freed memory, so that the first use of it crashes.
-      env: { GLIBC_TUNABLES: "glibc.malloc.perturb=165:glibc.malloc.tcache_count=0" },
-      limits: "ulimit -c 0",
-    },
-  );
-  assert(stdout === "answered\n" && (code === 0 || signal !== null), stderr);
-  assertFault(signal !== null, { "server/listener/http2": "one reason less for our own HTTP/2" });
-});
+      {
+        flags: ["--allow-net=127.0.0.1"],
+        // glibc overwrites all freed memory, so that the first use of it crashes.
+        env: { GLIBC_TUNABLES: "glibc.malloc.perturb=165:glibc.malloc.tcache_count=0" },
+        limits: "ulimit -c 0",
+      },
+    );
+    assert(stdout === "answered\n" && (code === 0 || signal !== null), stderr);
+    assertFault(signal !== null, { "server/listener/http2": "one reason less for our own HTTP/2" });
+  },
+);
 
 Deno.test("Deno.upgradeWebSocket neither refuses nor upgrades the copy of a request", async () => {
   let isIgnored = false;
@@ -138,7 +146,7 @@ Deno.test("an upgraded WebSocket reports its end twice if it is closed after a r
   assertFault(ends > 1, { "transport/peer_socket.ts": "#onClose need not drop the handlers" });
 });
 
-needs(LINUX).test("the client of a WebSocket has no TCP_NODELAY", async () => {
+Deno.test("[system] the client of a WebSocket has no TCP_NODELAY", needs(LINUX), async () => {
   await using server = Deno.serve(QUIET, (request) => Deno.upgradeWebSocket(request).response);
   const { webSocket, both } = await resultOfScript(
     `const { getsockopt } = Deno.dlopen("libc.so.6", {

@@ -189,13 +189,18 @@ Deno.test("node:tls authorizes the resumed session of a client that it has not a
   assertFault(await isAuthorized(), OWN_CHECK);
 });
 
-needs("openssl").test("node:tls authorizes a server whose CA has expired", async () => {
-  assert(await authorizes({ chain: [{}, {}] }));
-  assertFault(await authorizes({ chain: [{ dates: "expired" }, {}] }), OWN_CHECK);
-});
+Deno.test(
+  "[system] node:tls authorizes a server whose CA has expired",
+  needs("openssl"),
+  async () => {
+    assert(await authorizes({ chain: [{}, {}] }));
+    assertFault(await authorizes({ chain: [{ dates: "expired" }, {}] }), OWN_CHECK);
+  },
+);
 
-needs("openssl").test(
-  "node:tls checks only the issuer's name for a server of version 1",
+Deno.test(
+  "[system] node:tls checks only the issuer's name for a server of version 1",
+  needs("openssl"),
   async () => {
     assert(!await authorizes({ chain: [{}, {}], isTwinTrusted: true }));
     assertFault(await authorizes({ chain: [{}, { extensions: null }], isTwinTrusted: true }), {

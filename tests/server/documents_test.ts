@@ -13,37 +13,41 @@ const SIZES = [2_048, 4_096, 8_192, 16_384, 65_536, 131_072, 262_144].flatMap((
 
 for (const scheme of ["http", "https"]) {
   for (const http1 of [true, false]) {
-    heavy.test(`documents come back as they were put: ${scheme}, HTTP/${http1 ? 1.1 : 2}`, async () => {
-      await using site = new InProcessCluster();
-      const { url } = await site.start(scheme === "https" ? site.tls : {});
-      using client = Deno.createHttpClient({
-        caCerts: [site.read("ca.crt")],
-        http1,
-        http2: !http1,
-      });
-      const textOf = async (key: string, init: RequestInit = {}) =>
-        await (await fetch(`${url}/v1/kv/${key}?timeout=30000`, { ...init, client })).text();
-      await Promise.all(["a", "é", "😀"].map(async (key) => {
-        for (const [at, size] of SIZES.entries()) {
-          const json = `[1.0,"${key}${"".padEnd(size, `${key.codePointAt(0)} ${size} `)}"]`;
-          const { revision } = JSON.parse(
-            await textOf(key, { method: "PUT", body: `{"value":${json}}` }),
-          );
-          const response = await textOf(key);
-          const { modRevision, version } = JSON.parse(response);
-          const raw = await textOf(key, { headers: { accept: "application/octet-stream" } });
-          const isWhole = response.startsWith(`{"key":"${key}","value":${json},`) &&
-            response.endsWith("}\n");
-          assertEquals([size, isWhole, raw === json, modRevision, version], [
-            size,
-            true,
-            true,
-            revision,
-            at + 1,
-          ]);
-        }
-      }));
-    });
+    Deno.test(
+      `documents come back as they were put: ${scheme}, HTTP/${http1 ? 1.1 : 2}`,
+      heavy,
+      async () => {
+        await using site = new InProcessCluster();
+        const { url } = await site.start(scheme === "https" ? site.tls : {});
+        using client = Deno.createHttpClient({
+          caCerts: [site.read("ca.crt")],
+          http1,
+          http2: !http1,
+        });
+        const textOf = async (key: string, init: RequestInit = {}) =>
+          await (await fetch(`${url}/v1/kv/${key}?timeout=30000`, { ...init, client })).text();
+        await Promise.all(["a", "é", "😀"].map(async (key) => {
+          for (const [at, size] of SIZES.entries()) {
+            const json = `[1.0,"${key}${"".padEnd(size, `${key.codePointAt(0)} ${size} `)}"]`;
+            const { revision } = JSON.parse(
+              await textOf(key, { method: "PUT", body: `{"value":${json}}` }),
+            );
+            const response = await textOf(key);
+            const { modRevision, version } = JSON.parse(response);
+            const raw = await textOf(key, { headers: { accept: "application/octet-stream" } });
+            const isWhole = response.startsWith(`{"key":"${key}","value":${json},`) &&
+              response.endsWith("}\n");
+            assertEquals([size, isWhole, raw === json, modRevision, version], [
+              size,
+              true,
+              true,
+              revision,
+              at + 1,
+            ]);
+          }
+        }));
+      },
+    );
   }
 }
 

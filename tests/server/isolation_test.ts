@@ -20,31 +20,35 @@ const FILLING = Array.from({ length: 20 }, (_, txn) => ({
   success: Array.from({ length: 128 }, (_, at) => ({ put: { key: `k${txn}/${at}`, value: 1 } })),
 }));
 
-heavy.test("a cheap write overtakes the costly ones of another socket, but not of its own", async () => {
-  await using site = new InProcessCluster();
-  const { url } = await site.start();
-  await site.connect({ url }).put("a", 0);
-  await using busy = await connect(url);
-  await using other = await connect(url);
-  for (const txn of FILLING) resultOf(await busy.ask({ op: "txn", ...txn }));
-  const compare = [{ prefix: "k", target: "version", value: 1 }];
-  const put = { op: "put", key: "a", value: 1, timeout: "60s" };
-  const costly = Array.from(
-    { length: 300 },
-    (_, id) => ({ id, op: "txn", compare, timeout: "60s" }),
-  );
-  busy.send([...costly, { id: 300, ...put }, { id: 301, op: "ping" }]);
-  const revisions: number[] = [];
-  let overtaking = Infinity;
-  for (let left = 302; left > 0; left--) {
-    const answer = await busy.next();
-    // The node has started the whole frame by then.
-    if (answer.id === 301) overtaking = resultOf(await other.ask(put)).revision;
-    else revisions[answer.id] = resultOf(answer).revision;
-  }
-  assert(overtaking < revisions[299]!);
-  assertEquals(revisions, revisions.toSorted((a, b) => a - b));
-});
+Deno.test(
+  "a cheap write overtakes the costly ones of another socket, but not of its own",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const { url } = await site.start();
+    await site.connect({ url }).put("a", 0);
+    await using busy = await connect(url);
+    await using other = await connect(url);
+    for (const txn of FILLING) resultOf(await busy.ask({ op: "txn", ...txn }));
+    const compare = [{ prefix: "k", target: "version", value: 1 }];
+    const put = { op: "put", key: "a", value: 1, timeout: "60s" };
+    const costly = Array.from(
+      { length: 300 },
+      (_, id) => ({ id, op: "txn", compare, timeout: "60s" }),
+    );
+    busy.send([...costly, { id: 300, ...put }, { id: 301, op: "ping" }]);
+    const revisions: number[] = [];
+    let overtaking = Infinity;
+    for (let left = 302; left > 0; left--) {
+      const answer = await busy.next();
+      // The node has started the whole frame by then.
+      if (answer.id === 301) overtaking = resultOf(await other.ask(put)).revision;
+      else revisions[answer.id] = resultOf(answer).revision;
+    }
+    assert(overtaking < revisions[299]!);
+    assertEquals(revisions, revisions.toSorted((a, b) => a - b));
+  },
+);
 
 Deno.test("a large request without a valid token is refused before it is validated", async () => {
   await using site = new InProcessCluster();

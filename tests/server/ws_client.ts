@@ -135,7 +135,7 @@ export async function withNode(
   assertEquals([connections.size, connections.watchCount], [0, 0]);
 }
 
-/** A rule that holds on real connections. */
+/** Declares a test with a node. Only the tests of earlier releases, which get this file, call it. */
 export function rule(
   name: string,
   run: (subject: NodeUnderTest) => Promise<void>,

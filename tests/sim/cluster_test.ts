@@ -58,17 +58,21 @@ Deno.test("a leader is there within two election timeouts", () => {
 });
 
 // [E-11]
-heavy.test("a killed leader is replaced within half a heartbeat, however many are left", () => {
-  for (const size of [3, 5, 7]) {
-    for (let seed = 1; seed <= 20; seed++) {
-      const subject = cluster({ seed, size });
-      const leader = subject.runUntilLed();
-      subject.runFor(2_000);
-      subject.crash(leader);
-      subject.runUntilLed(50);
+Deno.test(
+  "a killed leader is replaced within half a heartbeat, however many are left",
+  heavy,
+  () => {
+    for (const size of [3, 5, 7]) {
+      for (let seed = 1; seed <= 20; seed++) {
+        const subject = cluster({ seed, size });
+        const leader = subject.runUntilLed();
+        subject.runFor(2_000);
+        subject.crash(leader);
+        subject.runUntilLed(50);
+      }
     }
-  }
-});
+  },
+);
 
 // [E-12]
 Deno.test("a leader that is cut off silently is replaced, and stops believing in itself", () => {
@@ -137,36 +141,40 @@ Deno.test("a slow follower far behind does not start elections while it catches 
 });
 
 // [E-6]
-heavy.test("a majority that can talk elects a leader, whatever else is cut (E16, E22)", () => {
-  const topologies: Record<string, (subject: Cluster<number>, leader: NodeId) => void> = {
-    "the old leader behind a bridge": (subject, leader) => {
-      const [bridge] = othersThan(subject, leader);
-      subject.partition([leader], othersThan(subject, leader).filter((id) => id !== bridge));
-    },
-    "the old leader hears nobody": (subject, leader) => {
-      for (const id of othersThan(subject, leader)) subject.network.cut(id, leader);
-    },
-    "nobody hears the old leader": (subject, leader) => {
-      for (const id of othersThan(subject, leader)) subject.network.cut(leader, id);
-    },
-    "two nodes are dead": (subject, leader) => {
-      subject.crash(leader);
-      subject.crash(othersThan(subject, leader)[1]!);
-    },
-  };
-  for (const [what, apply] of Object.entries(topologies)) {
-    for (let seed = 1; seed <= 5; seed++) {
-      const subject = cluster({ size: 5, seed });
-      const leader = subject.runUntilLed();
-      write(subject, leader);
-      apply(subject, leader);
-      subject.runFor(5_000);
-      const at = subject.leaders()[0]?.id;
-      assert(at !== undefined, `no leader though ${what}`);
-      write(subject, at);
+Deno.test(
+  "a majority that can talk elects a leader, whatever else is cut (E16, E22)",
+  heavy,
+  () => {
+    const topologies: Record<string, (subject: Cluster<number>, leader: NodeId) => void> = {
+      "the old leader behind a bridge": (subject, leader) => {
+        const [bridge] = othersThan(subject, leader);
+        subject.partition([leader], othersThan(subject, leader).filter((id) => id !== bridge));
+      },
+      "the old leader hears nobody": (subject, leader) => {
+        for (const id of othersThan(subject, leader)) subject.network.cut(id, leader);
+      },
+      "nobody hears the old leader": (subject, leader) => {
+        for (const id of othersThan(subject, leader)) subject.network.cut(leader, id);
+      },
+      "two nodes are dead": (subject, leader) => {
+        subject.crash(leader);
+        subject.crash(othersThan(subject, leader)[1]!);
+      },
+    };
+    for (const [what, apply] of Object.entries(topologies)) {
+      for (let seed = 1; seed <= 5; seed++) {
+        const subject = cluster({ size: 5, seed });
+        const leader = subject.runUntilLed();
+        write(subject, leader);
+        apply(subject, leader);
+        subject.runFor(5_000);
+        const at = subject.leaders()[0]?.id;
+        assert(at !== undefined, `no leader though ${what}`);
+        write(subject, at);
+      }
     }
-  }
-});
+  },
+);
 
 // [E-4]
 Deno.test("any two of three nodes elect a leader, whatever their terms and logs (E14, E15)", () => {

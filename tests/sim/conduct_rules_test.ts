@@ -2,7 +2,7 @@
 
 import type { BatchId, Envelope, Member, NodeId } from "@raftkv/core/raft";
 import { DEFAULT_FLOW_CONTROL, DEFAULT_TIMING } from "@raftkv/core/raft";
-import { refuses, Scene } from "../support/sim/impostors.ts";
+import { assertViolates, Scene } from "../support/sim/impostors.ts";
 import {
   accepted,
   append,
@@ -28,52 +28,58 @@ function following(): Scene {
   return scene;
 }
 
-refuses("a pre-vote by one that hears a leader", "I40 no leader is deposed", () => {
-  const scene = following();
-  scene.n1.clock.monotonicMs = electionTimeoutMsMin - 1;
-  scene.receive(scene.n1, scene.n3, preVoteRequest(4, [9, 3])).send(
-    preVote(4, true),
-    scene.n1,
-    "n3",
-  );
-});
+Deno.test("the observer refuses a pre-vote by one that hears a leader", () =>
+  assertViolates("I40 no leader is deposed", () => {
+    const scene = following();
+    scene.n1.clock.monotonicMs = electionTimeoutMsMin - 1;
+    scene.receive(scene.n1, scene.n3, preVoteRequest(4, [9, 3])).send(
+      preVote(4, true),
+      scene.n1,
+      "n3",
+    );
+  }));
 
-refuses("a pre-vote after a refused append, which is a leader's, too", "I40 no leader", () => {
-  const scene = following();
-  scene.n1.clock.monotonicMs = electionTimeoutMsMin;
-  scene.receive(scene.n1, scene.n2, append(3, { previous: [7, 3] }));
-  scene.n1.clock.monotonicMs++;
-  scene.receive(scene.n1, scene.n3, preVoteRequest(4, [9, 3])).send(
-    preVote(4, true),
-    scene.n1,
-    "n3",
-  );
-});
+Deno.test("the observer refuses a pre-vote after a refused append, which is a leader's, too", () =>
+  assertViolates("I40 no leader", () => {
+    const scene = following();
+    scene.n1.clock.monotonicMs = electionTimeoutMsMin;
+    scene.receive(scene.n1, scene.n2, append(3, { previous: [7, 3] }));
+    scene.n1.clock.monotonicMs++;
+    scene.receive(scene.n1, scene.n3, preVoteRequest(4, [9, 3])).send(
+      preVote(4, true),
+      scene.n1,
+      "n3",
+    );
+  }));
 
-refuses("a vote in a later term by one that hears a leader", "I40 no leader is deposed", () => {
-  const scene = following();
-  const { n1, n3 } = scene;
-  scene.receive(n1, n3, voteRequest(4, [9, 3])).keep(n1, 4, n3.id).send(vote(4, true), n1, "n3");
-});
+Deno.test("the observer refuses a vote in a later term by one that hears a leader", () =>
+  assertViolates("I40 no leader is deposed", () => {
+    const scene = following();
+    const { n1, n3 } = scene;
+    scene.receive(n1, n3, voteRequest(4, [9, 3])).keep(n1, 4, n3.id).send(vote(4, true), n1, "n3");
+  }));
 
-refuses("a term that rises by a vote request against a leader", "I40 no leader is deposed", () => {
-  const scene = following();
-  const { n1, n3 } = scene;
-  scene.receive(n1, n3, voteRequest(4, [9, 3])).keep(n1, 4).step(n1);
-});
+Deno.test("the observer refuses a term that rises by a vote request against a leader", () =>
+  assertViolates("I40 no leader is deposed", () => {
+    const scene = following();
+    const { n1, n3 } = scene;
+    scene.receive(n1, n3, voteRequest(4, [9, 3])).keep(n1, 4).step(n1);
+  }));
 
-refuses("a campaign without the pre-votes of a quorum", "I40 no leader is deposed", (scene) => {
-  const { n1, n2 } = scene;
-  scene.start(n1).receive(n1, n2, preVote(5, true)).keep(n1, 4, n1.id).step(n1);
-});
+Deno.test("the observer refuses a campaign without the pre-votes of a quorum", () =>
+  assertViolates("I40 no leader is deposed", (scene) => {
+    const { n1, n2 } = scene;
+    scene.start(n1).receive(n1, n2, preVote(5, true)).keep(n1, 4, n1.id).step(n1);
+  }));
 
-refuses("a leader that gives way though it is answered", "I40 no leader is deposed", (scene) => {
-  const { n1, n2 } = scene;
-  scene.lead(n1).receive(n1, n2, heartbeatAnswer(3));
-  n1.clock.monotonicMs = electionTimeoutMsMax - 1;
-  n1.role = "follower";
-  scene.step(n1);
-});
+Deno.test("the observer refuses a leader that gives way though it is answered", () =>
+  assertViolates("I40 no leader is deposed", (scene) => {
+    const { n1, n2 } = scene;
+    scene.lead(n1).receive(n1, n2, heartbeatAnswer(3));
+    n1.clock.monotonicMs = electionTimeoutMsMax - 1;
+    n1.role = "follower";
+    scene.step(n1);
+  }));
 
 Deno.test("a leader may be replaced that was not heard, whose link broke, or that asked for it", () => {
   const silent = following();
@@ -120,23 +126,26 @@ Deno.test("a leader gives way that is not answered, whose disk hangs, or that vo
   });
 });
 
-refuses("a node that comes back with another directory", "I36 identities: a node", (scene) => {
-  scene.start(scene.n1);
-  scene.n1.incarnation = "another";
-  scene.start(scene.n1);
-});
+Deno.test("the observer refuses a node that comes back with another directory", () =>
+  assertViolates("I36 identities: a node", (scene) => {
+    scene.start(scene.n1);
+    scene.n1.incarnation = "another";
+    scene.start(scene.n1);
+  }));
 
-refuses("a directory that comes back under another name", "I36 identities: a node", (scene) => {
-  scene.start(scene.n1);
-  scene.n2.incarnation = scene.n1.incarnation;
-  scene.start(scene.n2);
-});
+Deno.test("the observer refuses a directory that comes back under another name", () =>
+  assertViolates("I36 identities: a node", (scene) => {
+    scene.start(scene.n1);
+    scene.n2.incarnation = scene.n1.incarnation;
+    scene.start(scene.n2);
+  }));
 
-refuses("a link to one with another directory", "I36 identities: whoever links up", (scene) => {
-  const { n1, n2 } = scene.start(scene.n1).start(scene.n2);
-  scene.tell(n1, { kind: "peer_up", peer: n2.id, incarnation: n2.incarnation });
-  scene.tell(n1, { kind: "peer_up", peer: n2.id, incarnation: "another" });
-});
+Deno.test("the observer refuses a link to one with another directory", () =>
+  assertViolates("I36 identities: whoever links up", (scene) => {
+    const { n1, n2 } = scene.start(scene.n1).start(scene.n2);
+    scene.tell(n1, { kind: "peer_up", peer: n2.id, incarnation: n2.incarnation });
+    scene.tell(n1, { kind: "peer_up", peer: n2.id, incarnation: "another" });
+  }));
 
 /** A configuration in which n1's directory is written down, among others. */
 function acquainted(scene: Scene, others: readonly Member[] = members(3).members.slice(1)) {
@@ -145,35 +154,44 @@ function acquainted(scene: Scene, others: readonly Member[] = members(3).members
   return { ...members(3), members: all, voters: all.map((member) => member.id) };
 }
 
-refuses("a configuration that names a wrong directory", "I36 identities: a conf", (scene) => {
-  const { n1 } = scene;
-  scene.start(n1).writeEntries(n1, [configurationEntry([1, 3], acquainted(scene))]);
-  const wrong = { ...members(3).members[1]!, incarnation: n1.incarnation };
-  scene.writeEntries(n1, [configurationEntry([1, 3], acquainted(scene, [wrong]))]);
-});
+Deno.test("the observer refuses a configuration that names a wrong directory", () =>
+  assertViolates("I36 identities: a conf", (scene) => {
+    const { n1 } = scene;
+    scene.start(n1).writeEntries(n1, [configurationEntry([1, 3], acquainted(scene))]);
+    const wrong = { ...members(3).members[1]!, incarnation: n1.incarnation };
+    scene.writeEntries(n1, [configurationEntry([1, 3], acquainted(scene, [wrong]))]);
+  }));
 
-refuses("a new voter of whose directory nothing is known", "I36 identities: nobody", (scene) => {
-  const newcomer = { id: "n4" as NodeId, url: "sim://n4" };
-  const log = [configurationEntry([1, 3], acquainted(scene, [newcomer]))];
-  scene.start(scene.n1).writeEntries(scene.n1, log);
-});
+Deno.test("the observer refuses a new voter of whose directory nothing is known", () =>
+  assertViolates("I36 identities: nobody", (scene) => {
+    const newcomer = { id: "n4" as NodeId, url: "sim://n4" };
+    const log = [configurationEntry([1, 3], acquainted(scene, [newcomer]))];
+    scene.start(scene.n1).writeEntries(scene.n1, log);
+  }));
 
-refuses("a message in the name of another", "I44 no stranger is heard", (scene) => {
-  const { n1, n2, n3 } = scene;
-  scene.carry(heartbeat(3), { from: n2, to: n1 }).carry(heartbeat(3), { from: n2, to: n1, as: n3 });
-});
+Deno.test("the observer refuses a message in the name of another", () =>
+  assertViolates("I44 no stranger is heard", (scene) => {
+    const { n1, n2, n3 } = scene;
+    scene.carry(heartbeat(3), { from: n2, to: n1 }).carry(heartbeat(3), {
+      from: n2,
+      to: n1,
+      as: n3,
+    });
+  }));
 
-refuses("a message that nobody sent", "I44 no stranger is heard", ({ n1, n2, observer }) => {
-  observer.onDelivered(n1, n2.id, new Uint8Array(9));
-});
+Deno.test("the observer refuses a message that nobody sent", () =>
+  assertViolates("I44 no stranger is heard", ({ n1, n2, observer }) => {
+    observer.onDelivered(n1, n2.id, new Uint8Array(9));
+  }));
 
-refuses("a message that was sent to another", "I44 no stranger is heard", (scene) => {
-  const { n1, n2, observer } = scene;
-  const bytes = new Uint8Array(9);
-  observer.onPosted(n1, n2.id, bytes);
-  observer.onDelivered(n2, n1.id, bytes);
-  observer.onDelivered(scene.n3, n1.id, bytes);
-});
+Deno.test("the observer refuses a message that was sent to another", () =>
+  assertViolates("I44 no stranger is heard", (scene) => {
+    const { n1, n2, observer } = scene;
+    const bytes = new Uint8Array(9);
+    observer.onPosted(n1, n2.id, bytes);
+    observer.onDelivered(n2, n1.id, bytes);
+    observer.onDelivered(scene.n3, n1.id, bytes);
+  }));
 
 /** Appends of one entry each, that follow on from one another. */
 function sendAppends(scene: Scene, from: number, count: number): void {
@@ -182,12 +200,13 @@ function sendAppends(scene: Scene, from: number, count: number): void {
   }
 }
 
-refuses("more appends on their way than the window takes", "I37 windows are bounded", (scene) => {
-  const { inFlightMessagesMax } = DEFAULT_FLOW_CONTROL;
-  sendAppends(scene, 0, inFlightMessagesMax);
-  scene.receive(scene.n1, scene.n2, accepted(3, 9));
-  sendAppends(scene, inFlightMessagesMax, 10);
-});
+Deno.test("the observer refuses more appends on their way than the window takes", () =>
+  assertViolates("I37 windows are bounded", (scene) => {
+    const { inFlightMessagesMax } = DEFAULT_FLOW_CONTROL;
+    sendAppends(scene, 0, inFlightMessagesMax);
+    scene.receive(scene.n1, scene.n2, accepted(3, 9));
+    sendAppends(scene, inFlightMessagesMax, 10);
+  }));
 
 Deno.test("a window that is acknowledged, or taken for lost, may be filled again", () => {
   const scene = new Scene();
@@ -210,45 +229,50 @@ function large(index: number, bytes: number) {
   return { ...entries(index - 1, [3])[0]!, payload: new Uint8Array(bytes) };
 }
 
-refuses("more bytes on their way than the window takes", "I37 windows are bounded", (scene) => {
-  const { inFlightBytesMax } = DEFAULT_FLOW_CONTROL;
-  for (const index of [1, 2]) {
-    const message = append(3, { previous: [index - 1, 3] });
-    scene.send({ ...message, entries: [large(index, inFlightBytesMax)] });
-  }
-});
+Deno.test("the observer refuses more bytes on their way than the window takes", () =>
+  assertViolates("I37 windows are bounded", (scene) => {
+    const { inFlightBytesMax } = DEFAULT_FLOW_CONTROL;
+    for (const index of [1, 2]) {
+      const message = append(3, { previous: [index - 1, 3] });
+      scene.send({ ...message, entries: [large(index, inFlightBytesMax)] });
+    }
+  }));
 
-refuses("an append that is too large", "I37 windows are bounded: an append", (scene) => {
-  const sizes = [large(1, DEFAULT_FLOW_CONTROL.appendBytesMax), large(2, 1)];
-  scene.send({ ...append(3, { previous: [0, 0] }), entries: sizes });
-});
+Deno.test("the observer refuses an append that is too large", () =>
+  assertViolates("I37 windows are bounded: an append", (scene) => {
+    const sizes = [large(1, DEFAULT_FLOW_CONTROL.appendBytesMax), large(2, 1)];
+    scene.send({ ...append(3, { previous: [0, 0] }), entries: sizes });
+  }));
 
-refuses("a command taken beyond the bound", "I37 uncommitted tails", (scene) => {
-  const { n1, observer } = scene.lead(scene.n1);
-  const batch = { ticket: 7 as BatchId, hardState: null, repairs: [] };
-  observer.onWriting(n1, {
-    ...batch,
-    entries: [large(1, DEFAULT_FLOW_CONTROL.uncommittedBytesMax)],
-  });
-  observer.onWriting(n1, { ...batch, entries: [large(2, 1)] });
-});
+Deno.test("the observer refuses a command taken beyond the bound", () =>
+  assertViolates("I37 uncommitted tails", (scene) => {
+    const { n1, observer } = scene.lead(scene.n1);
+    const batch = { ticket: 7 as BatchId, hardState: null, repairs: [] };
+    observer.onWriting(n1, {
+      ...batch,
+      entries: [large(1, DEFAULT_FLOW_CONTROL.uncommittedBytesMax)],
+    });
+    observer.onWriting(n1, { ...batch, entries: [large(2, 1)] });
+  }));
 
-refuses("answers that pile up while a disk hangs", "I37 answers that wait", ({ n1, observer }) => {
-  const answer = (to: string): Envelope => ({ to: to as NodeId, message: heartbeatAnswer(3) });
-  observer.onReleased(n1, [answer("n2"), answer("n3")]);
-  observer.onReleased(n1, [answer("n2"), answer("n2")]);
-});
+Deno.test("the observer refuses answers that pile up while a disk hangs", () =>
+  assertViolates("I37 answers that wait", ({ n1, observer }) => {
+    const answer = (to: string): Envelope => ({ to: to as NodeId, message: heartbeatAnswer(3) });
+    observer.onReleased(n1, [answer("n2"), answer("n3")]);
+    observer.onReleased(n1, [answer("n2"), answer("n2")]);
+  }));
 
-refuses(
-  "a leader that counts what an earlier term acknowledged",
-  "I15 match index: a lead",
-  (scene) => {
-    const { n1, n2 } = scene.lead(scene.n1);
-    scene.receive(n1, n2, accepted(3, 5)).receive(n1, n2, accepted(2, 9));
-    scene.send(heartbeat(3, { commit: 5 })).send(heartbeat(3, { commit: 6 }));
-  },
+Deno.test(
+  "the observer refuses a leader that counts what an earlier term acknowledged",
+  () =>
+    assertViolates("I15 match index: a lead", (scene) => {
+      const { n1, n2 } = scene.lead(scene.n1);
+      scene.receive(n1, n2, accepted(3, 5)).receive(n1, n2, accepted(2, 9));
+      scene.send(heartbeat(3, { commit: 5 })).send(heartbeat(3, { commit: 6 }));
+    }),
 );
 
-refuses("an acknowledgement of what was replaced", "I15 match index: what is acknow", (scene) => {
-  scene.write(scene.n1, [3]).send(accepted(3, 1)).send(accepted(2, 1));
-});
+Deno.test("the observer refuses an acknowledgement of what was replaced", () =>
+  assertViolates("I15 match index: what is acknow", (scene) => {
+    scene.write(scene.n1, [3]).send(accepted(3, 1)).send(accepted(2, 1));
+  }));

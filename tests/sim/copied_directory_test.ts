@@ -26,40 +26,48 @@ function led(subject: Cluster<number>): readonly [NodeId, NodeId, NodeId] {
   return [leader, member!, other!];
 }
 
-slow.test("a member whose disk was set back ends, and the others keep all that was acknowledged", () => {
-  const subject = cluster();
-  const [leader, member, other] = led(subject);
-  write(subject, leader, "old");
-  subject.runFor(1_000);
-  const setBack = subject.node(member).disk.copy();
-  write(subject, leader, "new");
-  subject.runFor(1_000);
-  subject.crash(member);
-  setBack();
-  subject.start(member);
-  subject.runUntil("the member ends", () => subject.halted.length > 0);
-  assertEquals(subject.halted.map(({ id }) => id), [member]);
-  assertInstanceOf(subject.halted[0]?.error, LogSetBackError);
-  assert(subject.lost.has(member), "it is not started again");
-  write(subject, leader, "newer");
-  subject.runFor(1_000);
-  for (const id of [leader, other]) assertEquals(linesOf(subject, id), ["old", "new", "newer"]);
-});
+Deno.test(
+  "[system] a member whose disk was set back ends, and the others keep all that was acknowledged",
+  slow,
+  () => {
+    const subject = cluster();
+    const [leader, member, other] = led(subject);
+    write(subject, leader, "old");
+    subject.runFor(1_000);
+    const setBack = subject.node(member).disk.copy();
+    write(subject, leader, "new");
+    subject.runFor(1_000);
+    subject.crash(member);
+    setBack();
+    subject.start(member);
+    subject.runUntil("the member ends", () => subject.halted.length > 0);
+    assertEquals(subject.halted.map(({ id }) => id), [member]);
+    assertInstanceOf(subject.halted[0]?.error, LogSetBackError);
+    assert(subject.lost.has(member), "it is not started again");
+    write(subject, leader, "newer");
+    subject.runFor(1_000);
+    for (const id of [leader, other]) assertEquals(linesOf(subject, id), ["old", "new", "newer"]);
+  },
+);
 
-slow.test("the checker finds the write that a majority has lost with a disk that was set back", () => {
-  const subject = cluster();
-  const [leader, member, other] = led(subject);
-  const setBack = subject.node(member).disk.copy();
-  subject.crash(other);
-  write(subject, leader, "acknowledged");
-  subject.runFor(1_000);
-  subject.isolate(leader);
-  subject.crash(member);
-  setBack();
-  subject.start(member);
-  subject.start(other);
-  assertThrows(() => subject.runFor(10_000), InvariantViolation, "I6 leader completeness");
-});
+Deno.test(
+  "[system] the checker finds the write that a majority has lost with a disk that was set back",
+  slow,
+  () => {
+    const subject = cluster();
+    const [leader, member, other] = led(subject);
+    const setBack = subject.node(member).disk.copy();
+    subject.crash(other);
+    write(subject, leader, "acknowledged");
+    subject.runFor(1_000);
+    subject.isolate(leader);
+    subject.crash(member);
+    setBack();
+    subject.start(member);
+    subject.start(other);
+    assertThrows(() => subject.runFor(10_000), InvariantViolation, "I6 leader completeness");
+  },
+);
 
 /** The marks of the first runs in which this class alone happens. */
 async function marksOf(name: string): Promise<ReadonlySet<string>> {
@@ -77,12 +85,16 @@ async function marksOf(name: string): Promise<ReadonlySet<string>> {
   return marks;
 }
 
-slow.test("members that are set back again and again end, are replaced, and nothing is lost", async () => {
-  const marks = await marksOf("set_back");
-  assert(marks.has("a member that was set back ended"));
-  assert(marks.has("a new node took the place of a lost one"));
-});
+Deno.test(
+  "[system] members that are set back again and again end, are replaced, and nothing is lost",
+  slow,
+  async () => {
+    const marks = await marksOf("set_back");
+    assert(marks.has("a member that was set back ended"));
+    assert(marks.has("a new node took the place of a lost one"));
+  },
+);
 
-slow.test("of a member and its copy that runs beside it the copy ends", async () => {
+Deno.test("[system] of a member and its copy that runs beside it the copy ends", slow, async () => {
   assert((await marksOf("run_twice")).has("the copy of a member that ran beside it ended"));
 });

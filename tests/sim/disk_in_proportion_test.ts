@@ -68,35 +68,43 @@ async function alone({ capacityBytes = Infinity, seed = 1 } = {}) {
   return { commit, maybeCommit, most, vfs, wait };
 }
 
-heavy.test("a directory takes no more than five times the state and some log, and little once all is deleted", async () => {
-  const { commit, most, vfs, wait } = await alone();
-  for (let n = 0; n < 2_000; n++) await commit(put(`k${n % KEYS}`, VALUE + n));
-  const boundBytes = 5 * most.stateBytes + 3 * LOG_BYTES + 3 * SEGMENT_BYTES_MAX;
-  assert(most.usedBytes < boundBytes, `${most.usedBytes} bytes, ${most.stateBytes} of state`);
-  assert(most.usedBytes > 2 * most.stateBytes, "two snapshots are kept");
-  for (let n = 0; n < KEYS; n++) await commit(del(`k${n}`));
-  // The past goes when it is an hour old.
-  await wait(2 * 3_600_000);
-  for (let n = 0; n < 3; n++) await commit(put("small", "x"));
-  await wait(10_000);
-  assert(vfs.usedBytes < 3 * SEGMENT_BYTES_MAX, `${vfs.usedBytes} bytes are left`);
-});
+Deno.test(
+  "a directory takes no more than five times the state and some log, and little once all is deleted",
+  heavy,
+  async () => {
+    const { commit, most, vfs, wait } = await alone();
+    for (let n = 0; n < 2_000; n++) await commit(put(`k${n % KEYS}`, VALUE + n));
+    const boundBytes = 5 * most.stateBytes + 3 * LOG_BYTES + 3 * SEGMENT_BYTES_MAX;
+    assert(most.usedBytes < boundBytes, `${most.usedBytes} bytes, ${most.stateBytes} of state`);
+    assert(most.usedBytes > 2 * most.stateBytes, "two snapshots are kept");
+    for (let n = 0; n < KEYS; n++) await commit(del(`k${n}`));
+    // The past goes when it is an hour old.
+    await wait(2 * 3_600_000);
+    for (let n = 0; n < 3; n++) await commit(put("small", "x"));
+    await wait(10_000);
+    assert(vfs.usedBytes < 3 * SEGMENT_BYTES_MAX, `${vfs.usedBytes} bytes are left`);
+  },
+);
 
-heavy.test("on a disk with room for the state, its keys once more and some log, writes go on within seconds, without an operator", async () => {
-  const overwrite = async (options: { capacityBytes?: number; seed: number }) => {
-    const { commit, most } = await alone(options);
-    for (let n = 0; n < 1_000; n++) await commit(put(`k${n % KEYS}`, VALUE + n));
-    return most;
-  };
-  for (const seed of [1, 2, 3, 4]) {
-    const roomy = await overwrite({ seed });
-    const logBytes = LOG_BYTES + 2 * SEGMENT_BYTES_MAX;
-    const capacityBytes = roomy.stateBytes + KEYS * VALUE.length + logBytes;
-    assert(capacityBytes < roomy.usedBytes, "the disk is too small for all snapshots");
-    const { waitMs } = await overwrite({ capacityBytes, seed });
-    assert(waitMs < 10_000, `with seed ${seed}, one write took ${waitMs} ms`);
-  }
-});
+Deno.test(
+  "on a disk with room for the state, its keys once more and some log, writes go on within seconds, without an operator",
+  heavy,
+  async () => {
+    const overwrite = async (options: { capacityBytes?: number; seed: number }) => {
+      const { commit, most } = await alone(options);
+      for (let n = 0; n < 1_000; n++) await commit(put(`k${n % KEYS}`, VALUE + n));
+      return most;
+    };
+    for (const seed of [1, 2, 3, 4]) {
+      const roomy = await overwrite({ seed });
+      const logBytes = LOG_BYTES + 2 * SEGMENT_BYTES_MAX;
+      const capacityBytes = roomy.stateBytes + KEYS * VALUE.length + logBytes;
+      assert(capacityBytes < roomy.usedBytes, "the disk is too small for all snapshots");
+      const { waitMs } = await overwrite({ capacityBytes, seed });
+      assert(waitMs < 10_000, `with seed ${seed}, one write took ${waitMs} ms`);
+    }
+  },
+);
 
 Deno.test("a disk that is full of what is stored takes deletes, and writes within seconds of them", async () => {
   const { commit, maybeCommit, most } = await alone({ capacityBytes: 100_000 });

@@ -3,7 +3,7 @@
 
 import type { BatchId, LogIndex, Message, NodeId, Term } from "@raftkv/core/raft";
 import { configurationOf, DEFAULT_TIMING } from "@raftkv/core/raft";
-import { type Impostor, refuses, Scene } from "../support/sim/impostors.ts";
+import { assertViolates, type Impostor, Scene } from "../support/sim/impostors.ts";
 import {
   accepted,
   append,
@@ -36,21 +36,24 @@ const LATER: readonly Message[] = [
 ];
 
 for (const message of LATER) {
-  refuses(`a node that stays behind a ${message.type}`, "I46 later terms are entered", (scene) => {
-    const { n1, n2 } = scene.start(scene.n1).step(scene.n1);
-    scene.receive(n1, n2, message).step(n1);
-  });
+  Deno.test(`the observer refuses a node that stays behind a ${message.type}`, () =>
+    assertViolates("I46 later terms are entered", (scene) => {
+      const { n1, n2 } = scene.start(scene.n1).step(scene.n1);
+      scene.receive(n1, n2, message).step(n1);
+    }));
 }
 
-refuses("a leader that leads on in spite of a later term", "I46 later terms are", (scene) => {
-  const { n1, n2 } = scene.lead(scene.n1);
-  scene.receive(n1, n2, rejected(4, { index: 0, hint: [0, 0] })).step(n1);
-});
+Deno.test("the observer refuses a leader that leads on in spite of a later term", () =>
+  assertViolates("I46 later terms are", (scene) => {
+    const { n1, n2 } = scene.lead(scene.n1);
+    scene.receive(n1, n2, rejected(4, { index: 0, hint: [0, 0] })).step(n1);
+  }));
 
-refuses("a leader that is not deposed when it hands over", "I46 later terms are", (scene) => {
-  const { n1, n2 } = scene.lead(scene.n1);
-  scene.receive(n1, n2, voteRequest(4, [0, 0], true)).step(n1);
-});
+Deno.test("the observer refuses a leader that is not deposed when it hands over", () =>
+  assertViolates("I46 later terms are", (scene) => {
+    const { n1, n2 } = scene.lead(scene.n1);
+    scene.receive(n1, n2, voteRequest(4, [0, 0], true)).step(n1);
+  }));
 
 Deno.test("a term is entered at once, and none that nobody is in or that a leader is kept against", () => {
   const scene = new Scene();
@@ -81,12 +84,13 @@ Deno.test("a node that may have promised to grant no vote stays in its term, and
   ask();
 });
 
-refuses("a node that has promised nothing any more, and refuses", "I48 votes are refused", () => {
-  const scene = withLeases();
-  const { n1, n3 } = scene.start(scene.n1);
-  n1.clock.monotonicMs = electionTimeoutMsMin;
-  scene.receive(n1, n3, preVoteRequest(4, [0, 0])).send(preVote(3, false), n1, "n3");
-});
+Deno.test("the observer refuses a node that has promised nothing any more, and refuses", () =>
+  assertViolates("I48 votes are refused", () => {
+    const scene = withLeases();
+    const { n1, n3 } = scene.start(scene.n1);
+    n1.clock.monotonicMs = electionTimeoutMsMin;
+    scene.receive(n1, n3, preVoteRequest(4, [0, 0])).send(preVote(3, false), n1, "n3");
+  }));
 
 /** n1 is a learner among three. */
 function learning({ n1 }: Scene): Impostor {
@@ -98,20 +102,21 @@ function learning({ n1 }: Scene): Impostor {
 const OTHERS = configurationOf(members(3).members.slice(1));
 const withoutN1 = configurationEntry([1, 3], OTHERS);
 
-refuses("a node without a vote that asks for pre-votes", "I17 only voters count: only", (scene) => {
-  const n1 = learning(scene);
-  scene.start(n1).step(n1).send(preVoteRequest(4, [0, 0]), n1);
-});
-
-refuses(
-  "a node without a vote that is asked to campaign",
-  "I17 only voters count: only",
-  (scene) => {
+Deno.test("the observer refuses a node without a vote that asks for pre-votes", () =>
+  assertViolates("I17 only voters count: only", (scene) => {
     const n1 = learning(scene);
-    scene.start(n1).step(n1).receive(n1, scene.n2, timeoutNow(3)).keep(n1, 4, n1.id);
-    n1.role = "candidate";
-    scene.step(n1);
-  },
+    scene.start(n1).step(n1).send(preVoteRequest(4, [0, 0]), n1);
+  }));
+
+Deno.test(
+  "the observer refuses a node without a vote that is asked to campaign",
+  () =>
+    assertViolates("I17 only voters count: only", (scene) => {
+      const n1 = learning(scene);
+      scene.start(n1).step(n1).receive(n1, scene.n2, timeoutNow(3)).keep(n1, 4, n1.id);
+      n1.role = "candidate";
+      scene.step(n1);
+    }),
 );
 
 /** n1 holds the entry that removes it, which has just been committed. */
@@ -124,11 +129,12 @@ function removed(): Scene {
   return scene.lead(n2, 1).start(n1);
 }
 
-refuses("a removed node that campaigns though it knows", "I17 only voters count: only", () => {
-  const scene = removed();
-  const { n1 } = scene;
-  scene.step(n1, { commitIndex: 1 }).step(n1).send(preVoteRequest(4, [0, 0]), n1);
-});
+Deno.test("the observer refuses a removed node that campaigns though it knows", () =>
+  assertViolates("I17 only voters count: only", () => {
+    const scene = removed();
+    const { n1 } = scene;
+    scene.step(n1, { commitIndex: 1 }).step(n1).send(preVoteRequest(4, [0, 0]), n1);
+  }));
 
 Deno.test("a removed node may campaign until it knows, a new one once it holds that it votes", () => {
   const scene = removed();
@@ -149,31 +155,35 @@ function free(): Scene {
   return scene.write(scene.n1, [1, 2]);
 }
 
-refuses("a pre-vote refused to a later log", "I48 votes are refused with cause", () => {
-  const scene = free();
-  const { n1, n3 } = scene;
-  scene.receive(n1, n3, preVoteRequest(4, [1, 3])).send(preVote(3, false), n1, "n3");
-});
+Deno.test("the observer refuses a pre-vote refused to a later log", () =>
+  assertViolates("I48 votes are refused with cause", () => {
+    const scene = free();
+    const { n1, n3 } = scene;
+    scene.receive(n1, n3, preVoteRequest(4, [1, 3])).send(preVote(3, false), n1, "n3");
+  }));
 
-refuses("a vote refused to a later log", "I48 votes are refused with cause", () => {
-  const scene = free();
-  const { n1, n3 } = scene;
-  scene.receive(n1, n3, voteRequest(4, [1, 3])).keep(n1, 4).send(vote(4, false), n1, "n3");
-});
+Deno.test("the observer refuses a vote refused to a later log", () =>
+  assertViolates("I48 votes are refused with cause", () => {
+    const scene = free();
+    const { n1, n3 } = scene;
+    scene.receive(n1, n3, voteRequest(4, [1, 3])).keep(n1, 4).send(vote(4, false), n1, "n3");
+  }));
 
-refuses("a vote refused in a hand-over", "I48 votes are refused with cause", () => {
-  const scene = free();
-  const { n1, n2, n3 } = scene;
-  scene.receive(n1, n2, heartbeat(3)).receive(n1, n3, voteRequest(4, [2, 2], true));
-  scene.keep(n1, 4).send(vote(4, false), n1, "n3");
-});
+Deno.test("the observer refuses a vote refused in a hand-over", () =>
+  assertViolates("I48 votes are refused with cause", () => {
+    const scene = free();
+    const { n1, n2, n3 } = scene;
+    scene.receive(n1, n2, heartbeat(3)).receive(n1, n3, voteRequest(4, [2, 2], true));
+    scene.keep(n1, 4).send(vote(4, false), n1, "n3");
+  }));
 
-refuses("a second refusal for one cause", "I48 votes are refused with cause", () => {
-  const scene = free();
-  const { n1, n3 } = scene;
-  scene.receive(n1, n3, preVoteRequest(4, [1, 2])).send(preVote(3, false), n1, "n3");
-  scene.receive(n1, n3, preVoteRequest(4, [2, 2])).send(preVote(3, false), n1, "n3");
-});
+Deno.test("the observer refuses a second refusal for one cause", () =>
+  assertViolates("I48 votes are refused with cause", () => {
+    const scene = free();
+    const { n1, n3 } = scene;
+    scene.receive(n1, n3, preVoteRequest(4, [1, 2])).send(preVote(3, false), n1, "n3");
+    scene.receive(n1, n3, preVoteRequest(4, [2, 2])).send(preVote(3, false), n1, "n3");
+  }));
 
 Deno.test("a vote is refused to a log behind, in an earlier term, for a leader, to a second, if alone", () => {
   const preVoteRefused = (before: (scene: Scene) => void, term = 4) => {
@@ -201,18 +211,18 @@ Deno.test("a vote is refused to a log behind, in an earlier term, for a leader, 
   scene.receive(n1, n3, voteRequest(2, [9, 9])).send(vote(4, false), n1, "n3");
 });
 
-refuses(
-  "a pre-candidate that encourages its rival and goes on",
-  "I49 votes are not split",
-  (scene) => {
-    const { n1, n2 } = scene.start(scene.n2);
-    n2.role = "pre_candidate";
-    scene.step(n2).receive(n2, n1, preVoteRequest(4, [0, 0])).step(n2).send(
-      preVote(4, true),
-      n2,
-      "n1",
-    );
-  },
+Deno.test(
+  "the observer refuses a pre-candidate that encourages its rival and goes on",
+  () =>
+    assertViolates("I49 votes are not split", (scene) => {
+      const { n1, n2 } = scene.start(scene.n2);
+      n2.role = "pre_candidate";
+      scene.step(n2).receive(n2, n1, preVoteRequest(4, [0, 0])).step(n2).send(
+        preVote(4, true),
+        n2,
+        "n1",
+      );
+    }),
 );
 
 /** n1 is a candidate, and the link to n2 comes up. */
@@ -223,10 +233,11 @@ function campaigning(): Scene {
   return scene.keep(n1, 3, n1.id).step(n1).tell(n1, { kind: "peer_up", peer: n2.id }).step(n1);
 }
 
-refuses("a candidate that does not ask again", "I49 votes are not split", () => {
-  const scene = campaigning();
-  scene.send(voteRequest(3, [0, 0]), scene.n1, "n3").step(scene.n1);
-});
+Deno.test("the observer refuses a candidate that does not ask again", () =>
+  assertViolates("I49 votes are not split", () => {
+    const scene = campaigning();
+    scene.send(voteRequest(3, [0, 0]), scene.n1, "n3").step(scene.n1);
+  }));
 
 Deno.test("a candidate that steps back, has the earlier id, campaigned again or need not splits no vote", () => {
   const back = new Scene();
@@ -259,19 +270,20 @@ Deno.test("a candidate that steps back, has the earlier id, campaigned again or 
   busy.send(voteRequest(3, [0, 0]), busy.n1, "n3").step(busy.n1);
 });
 
-refuses(
-  "an acknowledgement of an earlier term",
-  "I19 durable before promised: no promise",
-  (scene) => {
-    const { n1 } = scene;
-    scene.write(n1, [3]).keep(n1, 4).send(accepted(3, 1));
-  },
+Deno.test(
+  "the observer refuses an acknowledgement of an earlier term",
+  () =>
+    assertViolates("I19 durable before promised: no promise", (scene) => {
+      const { n1 } = scene;
+      scene.write(n1, [3]).keep(n1, 4).send(accepted(3, 1));
+    }),
 );
 
-refuses("a promise that a batch of a later term lets go", "I19 durable before promised: no", () => {
-  const { n1, observer } = held(4);
-  observer.onReleased(n1, [{ to: "n2" as NodeId, message: accepted(3, 1) }]);
-});
+Deno.test("the observer refuses a promise that a batch of a later term lets go", () =>
+  assertViolates("I19 durable before promised: no", () => {
+    const { n1, observer } = held(4);
+    observer.onReleased(n1, [{ to: "n2" as NodeId, message: accepted(3, 1) }]);
+  }));
 
 /** n1 gives its disk a batch in this term. */
 function held(term: number): Scene {
@@ -321,10 +333,11 @@ Deno.test("a vote waits for a snapshot that is being installed, and is as good a
   });
 });
 
-refuses("a vote for a log behind a snapshot that its voter knows of", "I14 votes for what", () => {
-  installing(({ ask, hear, install }) => {
-    install();
-    hear();
-    ask();
-  });
-});
+Deno.test("the observer refuses a vote for a log behind a snapshot that its voter knows of", () =>
+  assertViolates("I14 votes for what", () => {
+    installing(({ ask, hear, install }) => {
+      install();
+      hear();
+      ask();
+    });
+  }));

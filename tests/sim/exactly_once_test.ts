@@ -150,14 +150,18 @@ function finish(cluster: Cluster<CommandResult>, requests: readonly NamedRequest
   assertEquals(counters(), cluster.nodes.map(() => `${requests.length}`), "each counts once");
 }
 
-slow.test(`increments repeated under their key count once, whoever leads, in ${SEEDS} seeds`, () => {
-  let replays = 0;
-  let leaderships = 0;
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    const outcome = run(seed);
-    replays += outcome.requests.reduce((sum, request) => sum + request.replays, 0);
-    leaderships += outcome.leaderships;
-  }
-  assert(replays > 10 * SEEDS, `only ${replays} repetitions found their answer`);
-  assert(leaderships > 2 * SEEDS, `only ${leaderships} leaders`);
-});
+Deno.test(
+  `[system] increments repeated under their key count once, whoever leads, in ${SEEDS} seeds`,
+  slow,
+  () => {
+    let replays = 0;
+    let leaderships = 0;
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const outcome = run(seed);
+      replays += outcome.requests.reduce((sum, request) => sum + request.replays, 0);
+      leaderships += outcome.leaderships;
+    }
+    assert(replays > 10 * SEEDS, `only ${replays} repetitions found their answer`);
+    assert(leaderships > 2 * SEEDS, `only ${leaderships} leaders`);
+  },
+);

@@ -3,7 +3,7 @@
 
 import type { LogIndex, Message } from "@raftkv/core/raft";
 import { configurationOf, DEFAULT_TIMING } from "@raftkv/core/raft";
-import { type Impostor, refuses, Scene } from "../support/sim/impostors.ts";
+import { assertViolates, type Impostor, Scene } from "../support/sim/impostors.ts";
 import {
   accepted,
   append,
@@ -19,17 +19,18 @@ import {
 
 const { electionTimeoutMsMin } = DEFAULT_TIMING;
 
-refuses("a removed leader that leads on", "I17 only voters count: a leader whose", (scene) => {
-  const { n1, n2, n3 } = scene;
-  const others = configurationOf(members(3).members.slice(1));
-  for (const node of [n1, n2, n3]) {
-    scene.writeEntries(node, [configurationEntry([1, 3], others)]);
-  }
-  scene.lead(n1);
-  n1.configuration = others;
-  n1.configurationIndex = 1;
-  scene.step(n1, { commitIndex: 1 });
-});
+Deno.test("the observer refuses a removed leader that leads on", () =>
+  assertViolates("I17 only voters count: a leader whose", (scene) => {
+    const { n1, n2, n3 } = scene;
+    const others = configurationOf(members(3).members.slice(1));
+    for (const node of [n1, n2, n3]) {
+      scene.writeEntries(node, [configurationEntry([1, 3], others)]);
+    }
+    scene.lead(n1);
+    n1.configuration = others;
+    n1.configurationIndex = 1;
+    scene.step(n1, { commitIndex: 1 });
+  }));
 
 /** n1 has committed an entry of its own, and makes n4 a voter after `before`. */
 function promote(scene: Scene, before: (scene: Scene, n4: Impostor) => void, behind = 0): void {
@@ -47,33 +48,38 @@ function promote(scene: Scene, before: (scene: Scene, n4: Impostor) => void, beh
 
 const CAUGHT_UP = "I16 configurations: who comes to vote has caught up";
 
-refuses("a voter that never answered", CAUGHT_UP, (scene) => promote(scene, () => {}));
+Deno.test("the observer refuses a voter that never answered", () =>
+  assertViolates(CAUGHT_UP, (scene) => promote(scene, () => {})));
 
-refuses("a voter that never took an append", CAUGHT_UP, (scene) => {
-  promote(scene, ({ n1 }, n4) => {
-    scene.receive(n1, n4, heartbeatAnswer(3)).receive(
-      n1,
-      n4,
-      rejected(3, { index: 1, hint: [0, 0] }),
-    );
-  });
-});
+Deno.test("the observer refuses a voter that never took an append", () =>
+  assertViolates(CAUGHT_UP, (scene) => {
+    promote(scene, ({ n1 }, n4) => {
+      scene.receive(n1, n4, heartbeatAnswer(3)).receive(
+        n1,
+        n4,
+        rejected(3, { index: 1, hint: [0, 0] }),
+      );
+    });
+  }));
 
-refuses("a voter that is not there any more", CAUGHT_UP, (scene) => {
-  promote(scene, ({ n1, n2 }, n4) => {
-    scene.receive(n1, n4, accepted(3, 1));
-    n1.clock.monotonicMs = electionTimeoutMsMin;
-    scene.receive(n1, n2, heartbeatAnswer(3));
-  });
-});
+Deno.test("the observer refuses a voter that is not there any more", () =>
+  assertViolates(CAUGHT_UP, (scene) => {
+    promote(scene, ({ n1, n2 }, n4) => {
+      scene.receive(n1, n4, accepted(3, 1));
+      n1.clock.monotonicMs = electionTimeoutMsMin;
+      scene.receive(n1, n2, heartbeatAnswer(3));
+    });
+  }));
 
-refuses("a voter that lacks too much", CAUGHT_UP, (scene) => {
-  promote(scene, ({ n1 }, n4) => scene.receive(n1, n4, accepted(3, 1)), 1_001);
-});
+Deno.test("the observer refuses a voter that lacks too much", () =>
+  assertViolates(CAUGHT_UP, (scene) => {
+    promote(scene, ({ n1 }, n4) => scene.receive(n1, n4, accepted(3, 1)), 1_001);
+  }));
 
-refuses("a voter that answered in another term", CAUGHT_UP, (scene) => {
-  promote(scene, ({ n1 }, n4) => scene.receive(n1, n4, accepted(2, 1)));
-});
+Deno.test("the observer refuses a voter that answered in another term", () =>
+  assertViolates(CAUGHT_UP, (scene) => {
+    promote(scene, ({ n1 }, n4) => scene.receive(n1, n4, accepted(2, 1)));
+  }));
 
 Deno.test("a learner that has caught up may come to vote", () => {
   promote(new Scene(), (scene, n4) => {
@@ -95,47 +101,53 @@ function feeding(): Scene {
 
 const LATE = "I47 late answers move nothing: nothing is sent again";
 
-refuses("entries that are sent again after a late refusal", LATE, () => {
-  const scene = feeding();
-  const { n1, n2 } = scene;
-  scene.receive(n1, n2, rejected(3, { index: 3, hint: [0, 0] })).step(n1);
-  scene.send(append(3, { previous: [4, 3], entries: [3] }));
-});
+Deno.test("the observer refuses entries that are sent again after a late refusal", () =>
+  assertViolates(LATE, () => {
+    const scene = feeding();
+    const { n1, n2 } = scene;
+    scene.receive(n1, n2, rejected(3, { index: 3, hint: [0, 0] })).step(n1);
+    scene.send(append(3, { previous: [4, 3], entries: [3] }));
+  }));
 
-refuses("entries that are sent again in a later step", LATE, () => {
-  const scene = feeding();
-  const { n1, n2 } = scene;
-  scene.receive(n1, n2, heartbeatAnswer(3)).step(n1).step(n1);
-  scene.send(append(3, { previous: [4, 3], entries: [3] }));
-});
+Deno.test("the observer refuses entries that are sent again in a later step", () =>
+  assertViolates(LATE, () => {
+    const scene = feeding();
+    const { n1, n2 } = scene;
+    scene.receive(n1, n2, heartbeatAnswer(3)).step(n1).step(n1);
+    scene.send(append(3, { previous: [4, 3], entries: [3] }));
+  }));
 
-refuses("a commit that is announced twice", LATE, () => {
-  const announcement = append(3, { previous: [5, 3], commit: 5 });
-  feeding().send(announcement).send(announcement);
-});
+Deno.test("the observer refuses a commit that is announced twice", () =>
+  assertViolates(LATE, () => {
+    const announcement = append(3, { previous: [5, 3], commit: 5 });
+    feeding().send(announcement).send(announcement);
+  }));
 
-refuses("a probe that is repeated for a refusal of another", LATE, () => {
-  const scene = feeding();
-  const { n1, n2 } = scene;
-  scene.receive(n1, n2, heartbeatAnswer(3)).step(n1).send(append(3, { previous: [4, 3] }));
-  scene.receive(n1, n2, rejected(3, { index: 5, hint: [0, 0] })).step(n1);
-  scene.send(append(3, { previous: [4, 3] }));
-});
+Deno.test("the observer refuses a probe that is repeated for a refusal of another", () =>
+  assertViolates(LATE, () => {
+    const scene = feeding();
+    const { n1, n2 } = scene;
+    scene.receive(n1, n2, heartbeatAnswer(3)).step(n1).send(append(3, { previous: [4, 3] }));
+    scene.receive(n1, n2, rejected(3, { index: 5, hint: [0, 0] })).step(n1);
+    scene.send(append(3, { previous: [4, 3] }));
+  }));
 
-refuses("an append to who is being sent a snapshot", LATE, () => {
-  const scene = feeding();
-  const { n1, n2 } = scene;
-  scene.send(chunk(3, { meta: snapshot([4, 3]) }));
-  scene.receive(n1, n2, rejected(3, { index: 5, hint: [0, 0] })).step(n1);
-  scene.send(append(3, { previous: [4, 3] }));
-});
+Deno.test("the observer refuses an append to who is being sent a snapshot", () =>
+  assertViolates(LATE, () => {
+    const scene = feeding();
+    const { n1, n2 } = scene;
+    scene.send(chunk(3, { meta: snapshot([4, 3]) }));
+    scene.receive(n1, n2, rejected(3, { index: 5, hint: [0, 0] })).step(n1);
+    scene.send(append(3, { previous: [4, 3] }));
+  }));
 
-refuses("what was acknowledged sent again", "I47 late answers move nothing: what was", () => {
-  const scene = feeding();
-  const { n1, n2 } = scene;
-  scene.receive(n1, n2, rejected(3, { index: 5, hint: [0, 0] })).step(n1);
-  scene.send(append(3, { previous: [3, 3], entries: [3] }));
-});
+Deno.test("the observer refuses what was acknowledged sent again", () =>
+  assertViolates("I47 late answers move nothing: what was", () => {
+    const scene = feeding();
+    const { n1, n2 } = scene;
+    scene.receive(n1, n2, rejected(3, { index: 5, hint: [0, 0] })).step(n1);
+    scene.send(append(3, { previous: [3, 3], entries: [3] }));
+  }));
 
 Deno.test("a leader goes back for a link after a snapshot that no append has followed", () => {
   const scene = feeding();
@@ -205,35 +217,41 @@ function promised(message: Message = accepted(3, 3)): Scene {
 
 const KEPT = "I15 match index: what was acknowledged is not refused";
 
-refuses("a follower that has less than it acknowledged", KEPT, () => {
-  promised().send(rejected(3, { index: 9, hint: [2, 3] }));
-});
+Deno.test("the observer refuses a follower that has less than it acknowledged", () =>
+  assertViolates(KEPT, () => {
+    promised().send(rejected(3, { index: 9, hint: [2, 3] }));
+  }));
 
-refuses("a follower that refuses what it acknowledged", KEPT, () => {
-  promised().send(rejected(3, { index: 3, hint: [3, 3] }));
-});
+Deno.test("the observer refuses a follower that refuses what it acknowledged", () =>
+  assertViolates(KEPT, () => {
+    promised().send(rejected(3, { index: 3, hint: [3, 3] }));
+  }));
 
-refuses("a follower that refuses what it installed", KEPT, () => {
-  const installed = chunkAnswer(3, { index: 3, next: 4, installed: true });
-  promised(installed).send(rejected(3, { index: 3, hint: [3, 3] }));
-});
+Deno.test("the observer refuses a follower that refuses what it installed", () =>
+  assertViolates(KEPT, () => {
+    const installed = chunkAnswer(3, { index: 3, next: 4, installed: true });
+    promised(installed).send(rejected(3, { index: 3, hint: [3, 3] }));
+  }));
 
-refuses("a second answer to one message of old", KEPT, () => {
-  const scene = promised();
-  const refusal = rejected(3, { index: 3, hint: [3, 3] });
-  scene.receive(scene.n1, scene.n2, heartbeat(2)).send(refusal).send(refusal);
-});
+Deno.test("the observer refuses a second answer to one message of old", () =>
+  assertViolates(KEPT, () => {
+    const scene = promised();
+    const refusal = rejected(3, { index: 3, hint: [3, 3] });
+    scene.receive(scene.n1, scene.n2, heartbeat(2)).send(refusal).send(refusal);
+  }));
 
-refuses("a refusal of what no message of old asks for", KEPT, () => {
-  const scene = promised();
-  scene.receive(scene.n1, scene.n2, heartbeat(2)).send(rejected(3, { index: 2, hint: [3, 3] }));
-});
+Deno.test("the observer refuses a refusal of what no message of old asks for", () =>
+  assertViolates(KEPT, () => {
+    const scene = promised();
+    scene.receive(scene.n1, scene.n2, heartbeat(2)).send(rejected(3, { index: 2, hint: [3, 3] }));
+  }));
 
-refuses("an answer to what came before a crash", KEPT, () => {
-  const scene = promised();
-  scene.receive(scene.n1, scene.n2, heartbeat(2)).observer.onCrashed(scene.n1.id);
-  scene.send(rejected(3, { index: 3, hint: [3, 3] }));
-});
+Deno.test("the observer refuses an answer to what came before a crash", () =>
+  assertViolates(KEPT, () => {
+    const scene = promised();
+    scene.receive(scene.n1, scene.n2, heartbeat(2)).observer.onCrashed(scene.n1.id);
+    scene.send(rejected(3, { index: 3, hint: [3, 3] }));
+  }));
 
 Deno.test("a follower answers the leader of old late, when its term is durable or in a later turn", () => {
   const refusal = rejected(3, { index: 3, hint: [3, 3] });
@@ -269,11 +287,12 @@ function unanswered(): Scene {
   return scene;
 }
 
-refuses("a lost append that is not sent again", "I50 lost appends are sent again", () => {
-  const scene = unanswered();
-  const { n1, n2 } = scene;
-  scene.receive(n1, n2, heartbeatAnswer(3)).step(n1).step(n1);
-});
+Deno.test("the observer refuses a lost append that is not sent again", () =>
+  assertViolates("I50 lost appends are sent again", () => {
+    const scene = unanswered();
+    const { n1, n2 } = scene;
+    scene.receive(n1, n2, heartbeatAnswer(3)).step(n1).step(n1);
+  }));
 
 Deno.test("nothing is owed to who is silent, took it all, has just spoken, or may need a snapshot", () => {
   const owesNothing = (before: (scene: Scene) => void) => {

@@ -18,17 +18,21 @@ import { slow } from "../support/needs.ts";
 import { heavy } from "../support/heavy.ts";
 
 // The marks count each kind of command, operation and mutation that took effect.
-slow.test("every kind of command is applied under faults, and all answers have one explanation", async () => {
-  // Few runs are heavy: large batches demand their marks.
-  const missing = new Set(KV.marks.filter((mark) => !LIMIT_MARKS.includes(mark)));
-  for (let seed = 1; seed <= 25 || (missing.size > 0 && seed <= 100); seed++) {
-    const report = await runSeed(seed, { workload: KV, stormMsMax: 120_000 });
-    const broken = report.violation === null ? null : { ...report };
-    assertEquals(broken, null, `seed ${seed}`);
-    for (const mark of report.marks.keys()) missing.delete(mark);
-  }
-  assertEquals([...missing], [], "what was never seen");
-});
+Deno.test(
+  "[system] every kind of command is applied under faults, and all answers have one explanation",
+  slow,
+  async () => {
+    // Few runs are heavy: large batches demand their marks.
+    const missing = new Set(KV.marks.filter((mark) => !LIMIT_MARKS.includes(mark)));
+    for (let seed = 1; seed <= 25 || (missing.size > 0 && seed <= 100); seed++) {
+      const report = await runSeed(seed, { workload: KV, stormMsMax: 120_000 });
+      const broken = report.violation === null ? null : { ...report };
+      assertEquals(broken, null, `seed ${seed}`);
+      for (const mark of report.marks.keys()) missing.delete(mark);
+    }
+    assertEquals([...missing], [], "what was never seen");
+  },
+);
 
 /** Runs seeds without faults until one of them finds that this rule is broken. */
 async function findsOut(rule: string, createMachine: () => KvStateMachine): Promise<void> {
@@ -60,7 +64,7 @@ class Misreading extends KvStateMachine {
   }
 }
 
-heavy.test("a store that counts a repeated request twice is found out (I22)", async () => {
+Deno.test("a store that counts a repeated request twice is found out (I22)", heavy, async () => {
   // Asked for again under its name, it acts again: the name is not looked at.
   const nameless = ({ once: _, ...command }: Command & { once?: unknown }) => command as Command;
   const createMachine = () => new Misreading(nameless);
@@ -73,7 +77,7 @@ heavy.test("a store that counts a repeated request twice is found out (I22)", as
   assertEquals([...found], ["I22 exactly once"]);
 });
 
-heavy.test("a store that carries out half of a transaction is found out (I30)", async () => {
+Deno.test("a store that carries out half of a transaction is found out (I30)", heavy, async () => {
   const half = (command: Command): Command =>
     command.kind === "commit" && command.operations.length > 1
       ? { ...command, operations: command.operations.slice(1) }
@@ -81,7 +85,7 @@ heavy.test("a store that carries out half of a transaction is found out (I30)", 
   await findsOut("I30 transactions are atomic", () => new Misreading(half));
 });
 
-heavy.test("a store whose leases never end is found out (I28)", async () => {
+Deno.test("a store whose leases never end is found out (I28)", heavy, async () => {
   class Undying extends KvStateMachine {
     override apply(entry: Entry) {
       return super.apply({ ...entry, timeMs: 1 });
@@ -94,14 +98,18 @@ heavy.test("a store whose leases never end is found out (I28)", async () => {
   await findsOut("I28 leases live as long as promised", () => new Undying());
 });
 
-heavy.test("a store that tells a watch of all but one event of a revision is found out (I27)", async () => {
-  class Forgetful extends KvStateMachine {
-    override eventsAt(revision: number, isWanted: (key: Key) => boolean) {
-      return super.eventsAt(revision, isWanted).take(1);
+Deno.test(
+  "a store that tells a watch of all but one event of a revision is found out (I27)",
+  heavy,
+  async () => {
+    class Forgetful extends KvStateMachine {
+      override eventsAt(revision: number, isWanted: (key: Key) => boolean) {
+        return super.eventsAt(revision, isWanted).take(1);
+      }
     }
-  }
-  await findsOut("I27 watches tell everything once, in order", () => new Forgetful());
-});
+    await findsOut("I27 watches tell everything once, in order", () => new Forgetful());
+  },
+);
 
 Deno.test("a store that reads what stood there one revision ago is found out (I24)", async () => {
   class Behind extends KvStateMachine {

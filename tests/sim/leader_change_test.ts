@@ -41,7 +41,7 @@ function checkWritesOutlast(fault: Fault, { version = 1, isLeaderUp = true } = {
 }
 
 // [P-10]
-heavy.test("every write takes effect once while the leader is cut off", () => {
+Deno.test("every write takes effect once while the leader is cut off", heavy, () => {
   checkWritesOutlast((cluster, leader) => {
     cluster.isolate(leader);
     cluster.queue.after(3_000, () => cluster.network.heal());
@@ -49,7 +49,7 @@ heavy.test("every write takes effect once while the leader is cut off", () => {
 });
 
 // [P-10]
-heavy.test("every write takes effect once while the leader is paused", () => {
+Deno.test("every write takes effect once while the leader is paused", heavy, () => {
   checkWritesOutlast((cluster, leader) => {
     cluster.node(leader).pause();
     cluster.queue.after(3_000, () => cluster.node(leader).resume());
@@ -57,12 +57,12 @@ heavy.test("every write takes effect once while the leader is paused", () => {
 });
 
 // [P-10]
-heavy.test("every write at a follower takes effect once if the leader crashes", () => {
+Deno.test("every write at a follower takes effect once if the leader crashes", heavy, () => {
   checkWritesOutlast((cluster, leader) => cluster.crash(leader), { isLeaderUp: false });
 });
 
 // [P-12]
-heavy.test("at version 5 that also holds if the leader restarts at once", () => {
+Deno.test("at version 5 that also holds if the leader restarts at once", heavy, () => {
   const restart: Fault = (cluster, leader) => {
     cluster.crash(leader);
     cluster.start(leader);
@@ -71,32 +71,40 @@ heavy.test("at version 5 that also holds if the leader restarts at once", () => 
 });
 
 // [P-11]
-heavy.test("a write that its node finds only in a snapshot is unknown, and takes effect once", () => {
-  for (const isAtLeader of [true, false]) {
-    const createMachine = () => new JournalMachine();
-    const cluster = new Cluster<number>({
-      seed: 1,
-      size: 5,
-      snapshotLogBytesMin: 200,
-      createMachine,
-    });
-    const leader = cluster.runUntilLed();
-    cluster.runFor(1_500);
-    const origin = cluster.nodes.find(({ id }) => (id === leader) === isAtLeader)!;
-    const others = cluster.nodes.filter((node) => node !== origin);
-    const endCut = cluster.network.cutAll(others.map(({ id }) => ({ from: id, to: origin.id })));
-    const requestId = cluster.propose(origin.id, line("once"), { timeoutMs: 60_000 });
-    cluster.runFor(100);
-    if (!isAtLeader) cluster.crash(leader);
-    const writer = others.find(({ isUp }) => isUp)!;
-    for (let count = 0; count < 100; count++) {
-      cluster.propose(writer.id, line("other"));
+Deno.test(
+  "a write that its node finds only in a snapshot is unknown, and takes effect once",
+  heavy,
+  () => {
+    for (const isAtLeader of [true, false]) {
+      const createMachine = () => new JournalMachine();
+      const cluster = new Cluster<number>({
+        seed: 1,
+        size: 5,
+        snapshotLogBytesMin: 200,
+        createMachine,
+      });
+      const leader = cluster.runUntilLed();
+      cluster.runFor(1_500);
+      const origin = cluster.nodes.find(({ id }) => (id === leader) === isAtLeader)!;
+      const others = cluster.nodes.filter((node) => node !== origin);
+      const endCut = cluster.network.cutAll(others.map(({ id }) => ({ from: id, to: origin.id })));
+      const requestId = cluster.propose(origin.id, line("once"), { timeoutMs: 60_000 });
       cluster.runFor(100);
+      if (!isAtLeader) cluster.crash(leader);
+      const writer = others.find(({ isUp }) => isUp)!;
+      for (let count = 0; count < 100; count++) {
+        cluster.propose(writer.id, line("other"));
+        cluster.runFor(100);
+      }
+      endCut();
+      cluster.runFor(10_000);
+      const { lines } = origin.machine as JournalMachine;
+      assertEquals(lines.filter((text) => text === "once").length, 1);
+      assertEquals(cluster.replies.get(requestId), {
+        kind: "failed",
+        requestId,
+        reason: "unknown",
+      });
     }
-    endCut();
-    cluster.runFor(10_000);
-    const { lines } = origin.machine as JournalMachine;
-    assertEquals(lines.filter((text) => text === "once").length, 1);
-    assertEquals(cluster.replies.get(requestId), { kind: "failed", requestId, reason: "unknown" });
-  }
-});
+  },
+);

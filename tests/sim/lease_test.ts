@@ -113,7 +113,7 @@ function run(seed: number, trouble: (stage: Stage) => void) {
 
 for (const [name, trouble] of Object.entries(TROUBLES)) {
   // [Q-7] [Q-8] [Q-9]
-  heavy.test(`no lease read is stale when ${name}`, () => {
+  Deno.test(`no lease read is stale when ${name}`, heavy, () => {
     let byLease = 0;
     let elsewhere = 0;
     for (let seed = 1; seed <= 12; seed++) {

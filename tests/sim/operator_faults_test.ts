@@ -23,23 +23,31 @@ async function marksOf(name: string): Promise<ReadonlySet<string>> {
   return marks;
 }
 
-slow.test("a node that is made to campaign while its leader lives wins without harm", async () => {
-  const marks = await marksOf("campaign");
-  assert(marks.has("a node was made to campaign while its leader lived"));
-  assert(marks.has("an election out of the blue was won"));
-});
+Deno.test(
+  "[system] a node that is made to campaign while its leader lives wins without harm",
+  slow,
+  async () => {
+    const marks = await marksOf("campaign");
+    assert(marks.has("a node was made to campaign while its leader lived"));
+    assert(marks.has("an election out of the blue was won"));
+  },
+);
 
-slow.test("a leader deposed as fast as can be serves no read of the past", async () => {
-  const marks = await marksOf("coup");
-  assert(marks.has("a coup came off"));
-  assert(marks.has("a deposed leader was asked right after another's write"));
-});
+Deno.test(
+  "[system] a leader deposed as fast as can be serves no read of the past",
+  slow,
+  async () => {
+    const marks = await marksOf("coup");
+    assert(marks.has("a coup came off"));
+    assert(marks.has("a deposed leader was asked right after another's write"));
+  },
+);
 
-slow.test("states saved out of turn, and log let go, do no harm", async () => {
+Deno.test("[system] states saved out of turn, and log let go, do no harm", slow, async () => {
   assert((await marksOf("compaction")).has("a snapshot was taken out of turn"));
 });
 
-slow.test("strangers are turned away, and change nothing", async () => {
+Deno.test("[system] strangers are turned away, and change nothing", slow, async () => {
   const marks = await marksOf("stranger");
   for (const refusal of ["wrong_cluster", "wrong_node", "other_incarnation", "bad_proof"]) {
     assert(marks.has(`a stranger was refused: ${refusal}`), refusal);

@@ -17,12 +17,16 @@ class ForgetfulMachine extends JournalMachine {
 
 const FORGETFUL: WorkloadKind<number> = { ...JOURNAL, createMachine: () => new ForgetfulMachine() };
 
-slow.test("a state machine of one's own is run through the same faults", async () => {
-  for (let seed = 1; seed <= 15; seed++) {
-    const { violation } = await runSeed(seed, { workload: JOURNAL });
-    assertEquals(violation, null, `seed ${seed}`);
-  }
-});
+Deno.test(
+  "[system] a state machine of one's own is run through the same faults",
+  slow,
+  async () => {
+    for (let seed = 1; seed <= 15; seed++) {
+      const { violation } = await runSeed(seed, { workload: JOURNAL });
+      assertEquals(violation, null, `seed ${seed}`);
+    }
+  },
+);
 
 /** The first seed in which the clients notice. */
 async function firstFailure(): Promise<SeedReport> {
@@ -33,17 +37,21 @@ async function firstFailure(): Promise<SeedReport> {
   throw new Error("Nobody noticed");
 }
 
-slow.test("a broken promise is reported with its rule and the last events, and shrinks", async () => {
-  const report = await firstFailure();
-  const { seed } = report;
-  assertEquals(report.violation?.invariant, "I20 what is acknowledged stays");
-  assert(report.lastEvents.length > 0);
-  const { limits, report: small } = await shrinkRun(report, { workload: FORGETFUL });
-  const plan = planOf(seed, limits);
-  assertEquals(small.violation?.invariant, report.violation?.invariant);
-  assertEquals(plan.faults, []);
-  assert(plan.stormMs < planOf(seed).stormMs / 2, `${plan.stormMs}`);
-});
+Deno.test(
+  "[system] a broken promise is reported with its rule and the last events, and shrinks",
+  slow,
+  async () => {
+    const report = await firstFailure();
+    const { seed } = report;
+    assertEquals(report.violation?.invariant, "I20 what is acknowledged stays");
+    assert(report.lastEvents.length > 0);
+    const { limits, report: small } = await shrinkRun(report, { workload: FORGETFUL });
+    const plan = planOf(seed, limits);
+    assertEquals(small.violation?.invariant, report.violation?.invariant);
+    assertEquals(plan.faults, []);
+    assert(plan.stormMs < planOf(seed).stormMs / 2, `${plan.stormMs}`);
+  },
+);
 
 Deno.test("leaving out a class of faults leaves the rest of the plan as it was", () => {
   for (let seed = 1; seed <= 50; seed++) {

@@ -16,7 +16,11 @@ const SEEDS: readonly (readonly [SimulatorName, readonly number[]])[] = [
 ];
 
 for (const [simulator, seeds] of SEEDS) {
-  slow.test(`the regression seeds of the simulator "${simulator}" break no invariant`, async () => {
-    for (const seed of seeds) await checkSeed(simulator, seed);
-  });
+  Deno.test(
+    `[system] the regression seeds of the simulator "${simulator}" break no invariant`,
+    slow,
+    async () => {
+      for (const seed of seeds) await checkSeed(simulator, seed);
+    },
+  );
 }

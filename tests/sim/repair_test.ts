@@ -136,7 +136,7 @@ Deno.test("a node behind in the log, with no chance to lead, still gives what th
 });
 
 // [D-7]
-heavy.test("repairs that a crash interrupts begin again, and end", () => {
+Deno.test("repairs that a crash interrupts begin again, and end", heavy, () => {
   for (let seed = 1; seed <= 20; seed++) {
     const subject = fallen({ seed, syncMsMax: 40 });
     for (const n of [2, 5, 11]) subject.node("n1").disk.lose(indexOf(n));
@@ -216,34 +216,42 @@ function short(
 }
 
 // [X-3]
-heavy.test("two of three that are up serve, though the entry that one lost is in the other's snapshot alone", () => {
-  for (let seed = 1; seed <= 10; seed++) {
-    const { subject, victim, peers: [peer] } = short({ seed });
-    subject.start(victim);
-    subject.start(peer!);
-    const leader = subject.runUntilLed(10_000);
-    write(subject, leader, "after");
-    assertEquals(lostOn(subject, victim), 0);
-  }
-});
+Deno.test(
+  "two of three that are up serve, though the entry that one lost is in the other's snapshot alone",
+  heavy,
+  () => {
+    for (let seed = 1; seed <= 10; seed++) {
+      const { subject, victim, peers: [peer] } = short({ seed });
+      subject.start(victim);
+      subject.start(peer!);
+      const leader = subject.runUntilLed(10_000);
+      write(subject, leader, "after");
+      assertEquals(lostOn(subject, victim), 0);
+    }
+  },
+);
 
 // [X-3]
-heavy.test("a snapshot comes without a leader from whoever is there, over a bad network, part by part", () => {
-  const network = { ...CALM_NETWORK, dropRate: 0.1, duplicateRate: 0.2, delayMsMax: 30 };
-  for (let seed = 1; seed <= 10; seed++) {
-    const { subject, victim, peers } = short({ seed, size: 5, snapshotChunkBytes: 16 });
-    subject.network.options = network;
-    for (const id of [victim, ...peers]) subject.start(id);
-    // One that has begun to give is gone in between.
-    subject.runFor(400);
-    subject.crash(peers[0]!);
-    subject.runFor(1_000);
-    subject.start(peers[0]!);
-    const leader = subject.runUntilLed(60_000);
-    write(subject, leader, "after");
-    assertEquals(lostOn(subject, victim), 0);
-  }
-});
+Deno.test(
+  "a snapshot comes without a leader from whoever is there, over a bad network, part by part",
+  heavy,
+  () => {
+    const network = { ...CALM_NETWORK, dropRate: 0.1, duplicateRate: 0.2, delayMsMax: 30 };
+    for (let seed = 1; seed <= 10; seed++) {
+      const { subject, victim, peers } = short({ seed, size: 5, snapshotChunkBytes: 16 });
+      subject.network.options = network;
+      for (const id of [victim, ...peers]) subject.start(id);
+      // One that has begun to give is gone in between.
+      subject.runFor(400);
+      subject.crash(peers[0]!);
+      subject.runFor(1_000);
+      subject.start(peers[0]!);
+      const leader = subject.runUntilLed(60_000);
+      write(subject, leader, "after");
+      assertEquals(lostOn(subject, victim), 0);
+    }
+  },
+);
 
 /** A cluster whose leader's newest snapshot ends before the log of `victim` begins, if chance makes one. */
 function ahead(seed: number): { subject: Cluster<number>; victim: NodeId; writes: number }[] {
@@ -267,13 +275,17 @@ function ahead(seed: number): { subject: Cluster<number>; victim: NodeId; writes
 }
 
 // [X-5]
-heavy.test("a node whose log begins behind the leader's newest snapshot has another one, though nothing is written", () => {
-  const clusters = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10].values().flatMap(ahead).take(5).toArray();
-  assertEquals(clusters.length, 5, "the snapshots drift apart");
-  for (const { subject, victim, writes } of clusters) {
-    subject.crash(victim);
-    subject.node(victim).disk.loseSnapshots();
-    subject.start(victim);
-    subject.runUntil("it to have all", () => has(subject.node(victim), writes), 10_000);
-  }
-});
+Deno.test(
+  "a node whose log begins behind the leader's newest snapshot has another one, though nothing is written",
+  heavy,
+  () => {
+    const clusters = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10].values().flatMap(ahead).take(5).toArray();
+    assertEquals(clusters.length, 5, "the snapshots drift apart");
+    for (const { subject, victim, writes } of clusters) {
+      subject.crash(victim);
+      subject.node(victim).disk.loseSnapshots();
+      subject.start(victim);
+      subject.runUntil("it to have all", () => has(subject.node(victim), writes), 10_000);
+    }
+  },
+);

@@ -5,12 +5,13 @@ import { BEFORE_RELEASE, needs } from "../support/needs.ts";
 import { runSeeds } from "../support/sim/run_seeds.ts";
 import { heavy } from "../support/heavy.ts";
 
-heavy.test("no invariant is broken in seeds 1 to 10", async () => {
+Deno.test("no invariant is broken in seeds 1 to 10", heavy, async () => {
   await runSeeds(1, 10);
 });
 
-needs(BEFORE_RELEASE).test(
-  "no invariant is broken in seeds 1 to 100, which reach every common situation",
+Deno.test(
+  "[system] no invariant is broken in seeds 1 to 100, which reach every common situation",
+  needs(BEFORE_RELEASE),
   async () => {
     assertEquals(await runSeeds(1, 100), []);
   },

@@ -41,7 +41,7 @@ function pauseIntoElection(cluster: TroubledCluster, voteMs: number): void {
 
 for (const trouble of ["pause", "leader's disk", "all disks"] as const) {
   // [E-13] [E-22] [E-23]
-  heavy.test(`writes go on when the trouble ends: ${trouble}`, () => {
+  Deno.test(`writes go on when the trouble ends: ${trouble}`, heavy, () => {
     for (const durationMs of [500, 1_300, 2_500]) {
       for (const setup of setupsOf([1, 3, 5], durationMs)) {
         const cluster = new TroubledCluster(setup);
@@ -53,7 +53,7 @@ for (const trouble of ["pause", "leader's disk", "all disks"] as const) {
 }
 
 // [E-22] [E-23]
-heavy.test("writes go on when a leader resumes in the middle of an election", () => {
+Deno.test("writes go on when a leader resumes in the middle of an election", heavy, () => {
   for (const [seed, syncs] of [0, 0.7, 1.5].entries()) {
     for (const setup of setupsOf([3, 5], seed)) {
       const cluster = new TroubledCluster(setup);
@@ -64,35 +64,43 @@ heavy.test("writes go on when a leader resumes in the middle of an election", ()
 });
 
 // [E-13] [E-22]
-heavy.test("a leader whose disk stays slow costs one election, which another node wins", () => {
-  for (const slowMs of [2_200, 4_000]) {
-    for (const setup of setupsOf([3], slowMs)) {
-      const cluster = new TroubledCluster(setup);
-      const slow = cluster.leaders()[0]!;
-      cluster.syncsMs.set(slow.id, slowMs);
-      cluster.writeFor(15_000);
-      const { id, term } = cluster.leaders()[0]!;
-      assertEquals([id === slow.id, term - slow.term], [false, 1], JSON.stringify(setup));
+Deno.test(
+  "a leader whose disk stays slow costs one election, which another node wins",
+  heavy,
+  () => {
+    for (const slowMs of [2_200, 4_000]) {
+      for (const setup of setupsOf([3], slowMs)) {
+        const cluster = new TroubledCluster(setup);
+        const slow = cluster.leaders()[0]!;
+        cluster.syncsMs.set(slow.id, slowMs);
+        cluster.writeFor(15_000);
+        const { id, term } = cluster.leaders()[0]!;
+        assertEquals([id === slow.id, term - slow.term], [false, 1], JSON.stringify(setup));
+      }
     }
-  }
-});
+  },
+);
 
 // [E-21] [E-22]
-heavy.test("disks that all turn slow cost one election, with or without queued writes", () => {
-  for (const writingMs of [1, 1_000]) {
-    for (let seed = 1; seed <= 12; seed++) {
-      const setup = { seed, size: seed % 2 === 0 ? 3 : 5, timing: ADAPTIVE_TIMING, syncMs: 5 };
-      const cluster = new TroubledCluster(setup);
-      const { term } = cluster.leaders()[0]!;
-      for (const { id } of cluster.nodes) cluster.syncsMs.set(id, 2_000);
-      cluster.writeFor(writingMs);
-      // The first slow batch, the queued writes, the candidate's vote and the other votes take a sync each.
-      cluster.runFor(4 * 2_000);
-      const terms = cluster.leaders().map((leader) => leader.term - term);
-      assertEquals(terms, [1], `seed ${seed}, writes for ${writingMs} ms`);
+Deno.test(
+  "disks that all turn slow cost one election, with or without queued writes",
+  heavy,
+  () => {
+    for (const writingMs of [1, 1_000]) {
+      for (let seed = 1; seed <= 12; seed++) {
+        const setup = { seed, size: seed % 2 === 0 ? 3 : 5, timing: ADAPTIVE_TIMING, syncMs: 5 };
+        const cluster = new TroubledCluster(setup);
+        const { term } = cluster.leaders()[0]!;
+        for (const { id } of cluster.nodes) cluster.syncsMs.set(id, 2_000);
+        cluster.writeFor(writingMs);
+        // The first slow batch, the queued writes, the candidate's vote and the other votes take a sync each.
+        cluster.runFor(4 * 2_000);
+        const terms = cluster.leaders().map((leader) => leader.term - term);
+        assertEquals(terms, [1], `seed ${seed}, writes for ${writingMs} ms`);
+      }
     }
-  }
-});
+  },
+);
 
 // [E-22]
 Deno.test("a deposed leader that is cut off keeps its term, and asks at a constant rate", () => {

@@ -26,16 +26,20 @@ function busy(
 }
 
 // [E-18] [E-19]
-heavy.test("a leader that falls silent under writes is replaced within 550 ms, however many are left", () => {
-  for (const size of [3, 5]) {
-    for (let seed = 1; seed <= 10; seed++) {
-      const { cluster, leader } = busy({ seed, size });
-      cluster.isolate(leader);
-      const isReplaced = () => cluster.leaders().some(({ id }) => id !== leader);
-      cluster.runUntil("another node leads", isReplaced, 550);
+Deno.test(
+  "a leader that falls silent under writes is replaced within 550 ms, however many are left",
+  heavy,
+  () => {
+    for (const size of [3, 5]) {
+      for (let seed = 1; seed <= 10; seed++) {
+        const { cluster, leader } = busy({ seed, size });
+        cluster.isolate(leader);
+        const isReplaced = () => cluster.leaders().some(({ id }) => id !== leader);
+        cluster.runUntil("another node leads", isReplaced, 550);
+      }
     }
-  }
-});
+  },
+);
 
 // [E-18]
 Deno.test("a follower that suspects the leader alone deposes nobody", () => {

@@ -89,10 +89,17 @@ function readStale(
   });
 }
 
-slow.test(`no stale read is staler than it promises, whoever is cut off, in ${SEEDS} seeds`, () => {
-  const records: Records = { acknowledged: [], served: 0, servedAtOnce: 0 };
-  for (let seed = 1; seed <= SEEDS; seed++) run(seed, records);
-  const { served, servedAtOnce } = records;
-  assert(servedAtOnce > 20 * SEEDS, `only ${servedAtOnce} reads were served at once`);
-  assert(served - servedAtOnce > 10 * SEEDS, `only ${served - servedAtOnce} reads asked a leader`);
-});
+Deno.test(
+  `[system] no stale read is staler than it promises, whoever is cut off, in ${SEEDS} seeds`,
+  slow,
+  () => {
+    const records: Records = { acknowledged: [], served: 0, servedAtOnce: 0 };
+    for (let seed = 1; seed <= SEEDS; seed++) run(seed, records);
+    const { served, servedAtOnce } = records;
+    assert(servedAtOnce > 20 * SEEDS, `only ${servedAtOnce} reads were served at once`);
+    assert(
+      served - servedAtOnce > 10 * SEEDS,
+      `only ${served - servedAtOnce} reads asked a leader`,
+    );
+  },
+);

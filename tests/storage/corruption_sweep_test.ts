@@ -42,7 +42,7 @@ const DAMAGE: Readonly<Record<string, (bytes: Uint8Array, at: number) => Uint8Ar
 };
 
 for (const [what, damage] of Object.entries(DAMAGE)) {
-  slow.test(`${what}, anywhere, is found or harmless`, async () => {
+  Deno.test(`[system] ${what}, anywhere, is found or harmless`, slow, async () => {
     const isOneByte = what.startsWith("a byte") || what.startsWith("a flipped");
     let refused = 0;
     let repaired = 0;

@@ -7,7 +7,7 @@ const asked = parseArgs(Deno.args, { string: ["states", "seed"] });
 const statesMin = Number(asked.states ?? 20_000);
 const seed = Number(asked.seed ?? 1);
 
-slow.test("every disk that a crash may leave is recovered as promised", async () => {
+Deno.test("[system] every disk that a crash may leave is recovered as promised", slow, async () => {
   const startMs = performance.now();
   const { workloads, states, statesOfRecoveries } = await explore({ seed, statesMin });
   const seconds = (performance.now() - startMs) / 1_000;

@@ -19,29 +19,37 @@ interface Cut {
 
 const OPERATIONS = await countOperations();
 
-heavy.test("a power cut at any operation loses no acknowledged write and leaves none incomplete", async () => {
-  for (let operation = 0; operation < OPERATIONS; operation++) {
-    for (let seed = 0; seed < 12; seed++) {
-      const cut = await runUntil(operation);
-      cut.vfs.crash(seed === 0 ? null : pcg32(operation * 1_000 + seed));
-      check(cut, await reopen(cut.vfs), `operation ${operation}, seed ${seed}`);
+Deno.test(
+  "a power cut at any operation loses no acknowledged write and leaves none incomplete",
+  heavy,
+  async () => {
+    for (let operation = 0; operation < OPERATIONS; operation++) {
+      for (let seed = 0; seed < 12; seed++) {
+        const cut = await runUntil(operation);
+        cut.vfs.crash(seed === 0 ? null : pcg32(operation * 1_000 + seed));
+        check(cut, await reopen(cut.vfs), `operation ${operation}, seed ${seed}`);
+      }
     }
-  }
-});
+  },
+);
 
-slow.test("after a power cut at any operation of a recovery the next one has the same result", async () => {
-  for (let operation = 0; operation < OPERATIONS; operation++) {
-    for (let again = 0; again < 9; again++) {
-      const cut = await runUntil(operation);
-      const random = pcg32(operation * 100 + again);
-      if (again % 3 === 0) cut.vfs.crash(random);
-      else cut.vfs.kill();
-      await failAt(cut.vfs, again, () => openOn(cut.vfs));
-      cut.vfs.crash(again % 3 === 1 ? null : random);
-      check(cut, await reopen(cut.vfs), `operation ${operation}, again at ${again}`);
+Deno.test(
+  "[system] after a power cut at any operation of a recovery the next one has the same result",
+  slow,
+  async () => {
+    for (let operation = 0; operation < OPERATIONS; operation++) {
+      for (let again = 0; again < 9; again++) {
+        const cut = await runUntil(operation);
+        const random = pcg32(operation * 100 + again);
+        if (again % 3 === 0) cut.vfs.crash(random);
+        else cut.vfs.kill();
+        await failAt(cut.vfs, again, () => openOn(cut.vfs));
+        cut.vfs.crash(again % 3 === 1 ? null : random);
+        check(cut, await reopen(cut.vfs), `operation ${operation}, again at ${again}`);
+      }
     }
-  }
-});
+  },
+);
 
 Deno.test("what a store recovered after kill -9 survives a power cut right afterwards", async () => {
   for (let operation = 0; operation < OPERATIONS; operation++) {
@@ -54,7 +62,7 @@ Deno.test("what a store recovered after kill -9 survives a power cut right after
   }
 });
 
-heavy.test("a recovered store takes the next batch and keeps it", async () => {
+Deno.test("a recovered store takes the next batch and keeps it", heavy, async () => {
   for (let operation = 0; operation < OPERATIONS; operation++) {
     const cut = await runUntil(operation);
     cut.vfs.crash(pcg32(operation));
@@ -70,20 +78,24 @@ heavy.test("a recovered store takes the next batch and keeps it", async () => {
   }
 });
 
-heavy.test("a recovered directory holds nothing but whole segments and named snapshots", async () => {
-  for (let operation = 0; operation < OPERATIONS; operation++) {
-    const { vfs } = await runUntil(operation);
-    vfs.crash(pcg32(operation));
-    await reopen(vfs);
-    const segments = vfs.fileNames(PATH).filter((name) => !/^snapshot-\d{16}\.bin$/.test(name));
-    for (const [place, name] of segments.entries()) {
-      const scan = scanSegment(vfs.readFile(PATH, name));
-      assert(scan.kind === "scanned" && scan.damage === null, `operation ${operation}: ${name}`);
-      assert(place === 0 || !scan.header.startsAnew, `operation ${operation}: ${name} is void`);
-      assertEquals(scan.isSealed, place < segments.length - 1);
+Deno.test(
+  "a recovered directory holds nothing but whole segments and named snapshots",
+  heavy,
+  async () => {
+    for (let operation = 0; operation < OPERATIONS; operation++) {
+      const { vfs } = await runUntil(operation);
+      vfs.crash(pcg32(operation));
+      await reopen(vfs);
+      const segments = vfs.fileNames(PATH).filter((name) => !/^snapshot-\d{16}\.bin$/.test(name));
+      for (const [place, name] of segments.entries()) {
+        const scan = scanSegment(vfs.readFile(PATH, name));
+        assert(scan.kind === "scanned" && scan.damage === null, `operation ${operation}: ${name}`);
+        assert(place === 0 || !scan.header.startsAnew, `operation ${operation}: ${name} is void`);
+        assertEquals(scan.isSealed, place < segments.length - 1);
+      }
     }
-  }
-});
+  },
+);
 
 /** Runs the workload on a new disk until the power fails before an operation. */
 async function runUntil(operation: number): Promise<Cut> {

@@ -9,34 +9,38 @@ import { batchOf, entriesOf, entryOf, hardStateOf } from "../../storage/testing/
 import { differenceFrom, EMPTY, openOn, PATH, receive, WORKLOAD } from "./workload.ts";
 import { heavy } from "../support/heavy.ts";
 
-heavy.test("a disk that is full at any byte leaves no incomplete write, and the store continues when there is space", async () => {
-  const roomForAll = await bytesOfWorkload();
-  let refusals = 0;
-  for (let room = 200; room < roomForAll; room += 97) {
-    const vfs = new MemoryVfs();
-    vfs.isQuota = room % 2 === 0;
-    const store = await openOn(vfs);
-    vfs.capacityBytes = room;
-    let model = EMPTY;
-    for (const step of WORKLOAD) {
-      try {
-        await step.run(store);
-      } catch (error) {
-        assert(error instanceof StorageFullError, `${step.name}: ${error}`);
-        refusals++;
-        vfs.capacityBytes = Number.POSITIVE_INFINITY;
-        await step.run(store);
-        vfs.capacityBytes = vfs.usedBytes + 60;
+Deno.test(
+  "a disk that is full at any byte leaves no incomplete write, and the store continues when there is space",
+  heavy,
+  async () => {
+    const roomForAll = await bytesOfWorkload();
+    let refusals = 0;
+    for (let room = 200; room < roomForAll; room += 97) {
+      const vfs = new MemoryVfs();
+      vfs.isQuota = room % 2 === 0;
+      const store = await openOn(vfs);
+      vfs.capacityBytes = room;
+      let model = EMPTY;
+      for (const step of WORKLOAD) {
+        try {
+          await step.run(store);
+        } catch (error) {
+          assert(error instanceof StorageFullError, `${step.name}: ${error}`);
+          refusals++;
+          vfs.capacityBytes = Number.POSITIVE_INFINITY;
+          await step.run(store);
+          vfs.capacityBytes = vfs.usedBytes + 60;
+        }
+        model = step.after(model);
       }
-      model = step.after(model);
+      vfs.crash();
+      const reopened = await openOn(vfs);
+      assertEquals(differenceFrom(model, reopened.recovered), null, `room for ${room}`);
+      await reopened.close();
     }
-    vfs.crash();
-    const reopened = await openOn(vfs);
-    assertEquals(differenceFrom(model, reopened.recovered), null, `room for ${room}`);
-    await reopened.close();
-  }
-  assert(refusals > 300, `${refusals} calls were refused`);
-});
+    assert(refusals > 300, `${refusals} calls were refused`);
+  },
+);
 
 Deno.test("a full quota refuses even a truncation, and the store continues when there is space", async () => {
   for (const endsBefore of [false, true]) {
@@ -103,23 +107,31 @@ Deno.test("a disk that fills up while nothing can be freed refuses each batch an
   assertEquals(reopened.recovered.entries, [entryOf(1, 1)]);
 });
 
-heavy.test("a disk that is full at any step of a rotation leaves a log that opens", async () => {
-  for (let room = 0; room < 400; room++) {
-    const vfs = new MemoryVfs();
-    const store = await openOn(vfs);
-    await store.append(batchOf(entriesOf(1, { first: 1, last: 10 })));
-    vfs.capacityBytes = vfs.usedBytes + room;
-    const large = batchOf([{ ...entryOf(11, 1), payload: new Uint8Array(900) }]);
-    await assertRejects(() => store.append(large), StorageFullError);
-    vfs.capacityBytes = Number.POSITIVE_INFINITY;
-    await store.append(batchOf([entryOf(11, 1)]));
-    await store.append(batchOf(entriesOf(1, { first: 12, last: 40 })));
-    await store.append(batchOf([entryOf(41, 1)]));
-    vfs.crash();
-    const reopened = await openOn(vfs);
-    assertEquals(reopened.recovered.entries, entriesOf(1, { first: 1, last: 41 }), `room ${room}`);
-  }
-});
+Deno.test(
+  "a disk that is full at any step of a rotation leaves a log that opens",
+  heavy,
+  async () => {
+    for (let room = 0; room < 400; room++) {
+      const vfs = new MemoryVfs();
+      const store = await openOn(vfs);
+      await store.append(batchOf(entriesOf(1, { first: 1, last: 10 })));
+      vfs.capacityBytes = vfs.usedBytes + room;
+      const large = batchOf([{ ...entryOf(11, 1), payload: new Uint8Array(900) }]);
+      await assertRejects(() => store.append(large), StorageFullError);
+      vfs.capacityBytes = Number.POSITIVE_INFINITY;
+      await store.append(batchOf([entryOf(11, 1)]));
+      await store.append(batchOf(entriesOf(1, { first: 12, last: 40 })));
+      await store.append(batchOf([entryOf(41, 1)]));
+      vfs.crash();
+      const reopened = await openOn(vfs);
+      assertEquals(
+        reopened.recovered.entries,
+        entriesOf(1, { first: 1, last: 41 }),
+        `room ${room}`,
+      );
+    }
+  },
+);
 
 Deno.test("a full disk on which a segment is yet to be sealed is started from, and sealed when it has room", async () => {
   for (let room = 0; room < SEAL_BYTES; room++) {

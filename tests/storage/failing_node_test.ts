@@ -12,8 +12,9 @@ import { needs } from "../support/needs.ts";
 const MAIN = fileURLToPath(new URL("../../cli/main.ts", import.meta.url));
 const STRACE = await facility(useStrace);
 
-needs(STRACE).test(
-  "a node whose disk fails to sync says so in one line and ends, and keeps what it acknowledged",
+Deno.test(
+  "[system] a node whose disk fails to sync says so in one line and ends, and keeps what it acknowledged",
+  needs(STRACE),
   async () => {
     const dataDir = await Deno.makeTempDir();
     using ports = new Ports();

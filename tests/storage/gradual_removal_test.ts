@@ -17,8 +17,9 @@ async function withFile({ path }: TemporaryDirectory, name: string): Promise<Dir
   return (await denoVfs.openDirectory(path))!;
 }
 
-unlessWindows("unlink").test(
+Deno.test(
   "a file that is removed gradually shrinks after it has lost its name",
+  unlessWindows("unlink"),
   async () => {
     using files = new TemporaryDirectory();
     const directory = await withFile(files, "large");
@@ -57,8 +58,9 @@ Deno.test("a snapshot that is removed while a chunk of it is read is gone, not c
   assertEquals(chunk, IS_WINDOWS ? new Uint8Array(9) : null);
 });
 
-unlessWindows("unlink").test(
+Deno.test(
   "a saved snapshot frees the oldest one gradually, and an installed one at once",
+  unlessWindows("unlink"),
   async () => {
     using files = new TemporaryDirectory();
     const open = (name: string) =>

@@ -8,8 +8,9 @@ import { run } from "../../tools/run.ts";
 const IDENTITY = { clusterId: "c1", nodeId: "n1" as NodeId };
 const CHILDREN = 600;
 
-needs("bash").test(
-  "a directory that was closed can be opened at once, whatever the process starts meanwhile",
+Deno.test(
+  "[system] a directory that was closed can be opened at once, whatever the process starts meanwhile",
+  needs("bash"),
   async () => {
     const directory = await Deno.makeTempDir();
     let started = 0;

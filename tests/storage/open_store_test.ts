@@ -41,7 +41,7 @@ Deno.test("a second opener of a directory is told that it is in use", async () =
   });
 });
 
-unlessWindows("modes").test("files and directories are for their owner alone", async () => {
+Deno.test("files and directories are for their owner alone", unlessWindows("modes"), async () => {
   await withDirectory(async (parent) => {
     const path = `${parent}/a/b`;
     const store = await openStore(path, IDENTITY);
@@ -87,18 +87,22 @@ Deno.test("a directory that Deno may not write says so", async () => {
   });
 });
 
-needs(LINUX).test("a directory under /dev says why it needs all permissions", async () => {
-  const script = `
+Deno.test(
+  "[system] a directory under /dev says why it needs all permissions",
+  needs(LINUX),
+  async () => {
+    const script = `
     import { openStore } from "@raftkv/storage";
     Deno.permissions.revokeSync({ name: "ffi" });
     const options = { clusterId: "c", nodeId: "n" };
     await openStore("/dev/shm/data", options).catch((error) => console.log(error.message));
   `;
-  const cwd = new URL("../..", import.meta.url);
-  const args = ["run", "-A", "--ext=ts", "-"];
-  const { stdout } = await run(Deno.execPath(), args, { cwd, stdin: script });
-  assertStringIncludes(stdout, "under /dev, /proc and /sys only with all permissions");
-});
+    const cwd = new URL("../..", import.meta.url);
+    const args = ["run", "-A", "--ext=ts", "-"];
+    const { stdout } = await run(Deno.execPath(), args, { cwd, stdin: script });
+    assertStringIncludes(stdout, "under /dev, /proc and /sys only with all permissions");
+  },
+);
 
 Deno.test("a directory belongs to the node that made it", async () => {
   await withDirectory(async (path) => {

@@ -4,8 +4,9 @@ import { assert, assertEquals } from "@std/assert";
 import { isOutOfSpace } from "../../storage/vfs/deno_vfs.ts";
 import { LINUX, needs } from "../support/needs.ts";
 
-needs(LINUX).test(
-  "a full disk, a full quota and a file that may not grow are want of room; nothing else is",
+Deno.test(
+  "[system] a full disk, a full quota and a file that may not grow are want of room; nothing else is",
+  needs(LINUX),
   () => {
     const texts = [
       "No space left on device (os error 28)",

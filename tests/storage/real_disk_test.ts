@@ -24,7 +24,7 @@ const FORGETFUL_DISK = await facility(mountForgetfulDisk);
 const STRACE = await facility(useStrace);
 const SMALL_DISK = await facility(() => mountSmallDisk(48));
 
-heavy.test("kill -9 at any operation loses nothing that was acknowledged", async () => {
+Deno.test("kill -9 at any operation loses nothing that was acknowledged", heavy, async () => {
   const path = await Deno.makeTempDir();
   const life = new Life(path, pcg32(1));
   for (let cycle = 0; cycle < KILLS; cycle++) await life.runAndKill(cycle);
@@ -33,41 +33,50 @@ heavy.test("kill -9 at any operation loses nothing that was acknowledged", async
   console.log(`${KILLS} kills, ${life.promised} entries acknowledged, none lost`);
 });
 
-heavy.test("a directory that is set back to a copy holds what was acknowledged by then", async () => {
-  const root = await Deno.makeTempDir();
-  const [path, before] = [`${root}/data`, `${root}/before`];
-  const life = new Life(path, pcg32(3));
-  await life.runAndKill(0);
-  const { promised } = life;
-  await copy(path, before);
-  for (let cycle = 1; cycle < 4; cycle++) await life.runAndKill(cycle);
-  await Deno.remove(path, { recursive: true });
-  await Deno.rename(before, path);
-  await checkDirectory(path, promised);
-  await using next = new Writer({ path });
-  await next.hasPromised(BATCHES);
-  await next.kill();
-  assert(next.promised > promised, next.errors);
-  await checkDirectory(path, next.promised);
-  await Deno.remove(root, { recursive: true });
-});
+Deno.test(
+  "a directory that is set back to a copy holds what was acknowledged by then",
+  heavy,
+  async () => {
+    const root = await Deno.makeTempDir();
+    const [path, before] = [`${root}/data`, `${root}/before`];
+    const life = new Life(path, pcg32(3));
+    await life.runAndKill(0);
+    const { promised } = life;
+    await copy(path, before);
+    for (let cycle = 1; cycle < 4; cycle++) await life.runAndKill(cycle);
+    await Deno.remove(path, { recursive: true });
+    await Deno.rename(before, path);
+    await checkDirectory(path, promised);
+    await using next = new Writer({ path });
+    await next.hasPromised(BATCHES);
+    await next.kill();
+    assert(next.promised > promised, next.errors);
+    await checkDirectory(path, next.promised);
+    await Deno.remove(root, { recursive: true });
+  },
+);
 
-heavy.test("of two processes on one directory the second one ends, and the first goes on", async () => {
-  const path = await Deno.makeTempDir();
-  await using first = new Writer({ path });
-  await first.hasPromised(BATCHES);
-  await using second = new Writer({ path });
-  assertEquals((await second.ended()).code, 1);
-  assertStringIncludes(second.errors, "DirectoryInUseError");
-  const { promised } = first;
-  await first.until(() => first.promised > promised + BATCHES);
-  await first.kill();
-  await checkDirectory(path, first.promised);
-  await Deno.remove(path, { recursive: true });
-});
+Deno.test(
+  "of two processes on one directory the second one ends, and the first goes on",
+  heavy,
+  async () => {
+    const path = await Deno.makeTempDir();
+    await using first = new Writer({ path });
+    await first.hasPromised(BATCHES);
+    await using second = new Writer({ path });
+    assertEquals((await second.ended()).code, 1);
+    assertStringIncludes(second.errors, "DirectoryInUseError");
+    const { promised } = first;
+    await first.until(() => first.promised > promised + BATCHES);
+    await first.kill();
+    await checkDirectory(path, first.promised);
+    await Deno.remove(path, { recursive: true });
+  },
+);
 
-needs(FORGETFUL_DISK).test(
-  "power cuts that forget what was not synced lose nothing that was acknowledged",
+Deno.test(
+  "[system] power cuts that forget what was not synced lose nothing that was acknowledged",
+  needs(FORGETFUL_DISK),
   async () => {
     await using disk = await mountForgetfulDisk();
     const life = new Life(disk.path, pcg32(2));
@@ -80,8 +89,9 @@ needs(FORGETFUL_DISK).test(
   },
 );
 
-needs(FORGETFUL_DISK).test(
-  "after a sync that fails the next process loses nothing that was acknowledged, nor does a later power cut",
+Deno.test(
+  "[system] after a sync that fails the next process loses nothing that was acknowledged, nor does a later power cut",
+  needs(FORGETFUL_DISK),
   async () => {
     await using disk = await mountForgetfulDisk();
     let promised = 0;
@@ -102,8 +112,9 @@ needs(FORGETFUL_DISK).test(
   },
 );
 
-needs(FORGETFUL_DISK).test(
-  "the power cuts of these tests do lose what was not synced",
+Deno.test(
+  "[system] the power cuts of these tests do lose what was not synced",
+  needs(FORGETFUL_DISK),
   async () => {
     await using disk = await mountForgetfulDisk();
     const synced = await Deno.open(`${disk.path}/synced`, { create: true, write: true });
@@ -121,8 +132,9 @@ needs(FORGETFUL_DISK).test(
   },
 );
 
-needs(STRACE).test(
-  "a sync that fails ends all promises with one clear line, and nothing promised is lost",
+Deno.test(
+  "[system] a sync that fails ends all promises with one clear line, and nothing promised is lost",
+  needs(STRACE),
   async () => {
     for (const number of [1, 2, 9, 40]) {
       const path = await Deno.makeTempDir();
@@ -149,8 +161,9 @@ needs(STRACE).test(
   },
 );
 
-needs(SMALL_DISK).test(
-  "a full disk refuses writes and loses none, and the store goes on when there is room",
+Deno.test(
+  "[system] a full disk refuses writes and loses none, and the store goes on when there is room",
+  needs(SMALL_DISK),
   async () => {
     await using disk = await mountSmallDisk(48);
     await using writer = new Writer({ path: disk.path });

@@ -91,24 +91,28 @@ Deno.test("the member becomes the first of a new cluster, and its old files stay
   assertEquals(again.recovered.entries.length, 7);
 });
 
-heavy.test("a crash at any operation leaves the old member, the new one, or a refused directory", async () => {
-  const seen = new Set<string>();
-  for (let crashAt = 1;; crashAt++) {
-    let isDone = false;
-    for (const seed of [null, 1, 2, 3]) {
-      const vfs = diskWith("", null);
-      let operations = 0;
-      vfs.beforeOperation = () => {
-        if (++operations === crashAt) vfs.crash(seed === null ? null : pcg32(seed));
-      };
-      isDone = await rescue(vfs).then(() => true, () => false);
-      vfs.beforeOperation = () => {};
-      seen.add(await openedAs(vfs));
+Deno.test(
+  "a crash at any operation leaves the old member, the new one, or a refused directory",
+  heavy,
+  async () => {
+    const seen = new Set<string>();
+    for (let crashAt = 1;; crashAt++) {
+      let isDone = false;
+      for (const seed of [null, 1, 2, 3]) {
+        const vfs = diskWith("", null);
+        let operations = 0;
+        vfs.beforeOperation = () => {
+          if (++operations === crashAt) vfs.crash(seed === null ? null : pcg32(seed));
+        };
+        isDone = await rescue(vfs).then(() => true, () => false);
+        vfs.beforeOperation = () => {};
+        seen.add(await openedAs(vfs));
+      }
+      if (isDone) break;
     }
-    if (isDone) break;
-  }
-  assertEquals([...seen].sort(), ["new", "nobody", "old"]);
-});
+    assertEquals([...seen].sort(), ["new", "nobody", "old"]);
+  },
+);
 
 Deno.test("a disk that is full at any moment leaves the old member as it was", async () => {
   const needed = await (async () => {

@@ -132,35 +132,39 @@ Deno.test("a reserve of another size, or half made, is made anew; without one, i
   }
 });
 
-heavy.test("a power cut at any operation of a store that runs out of room loses nothing", async () => {
-  for (let stopAt = 0; stopAt < 60; stopAt++) {
-    const vfs = new MemoryVfs();
-    const store = await openWithReserve(vfs);
-    vfs.capacityBytes = vfs.usedBytes + 5_000;
-    let operations = 0;
-    vfs.beforeOperation = () => {
-      if (operations++ === stopAt) throw new Error("The power is gone");
-    };
-    let model = EMPTY;
-    let next = model;
-    try {
-      for (let n = 1; n <= 8; n++) {
-        const step = append(entriesOf(1, { first: n * 40 - 39, last: n * 40 }));
-        next = step.after(model);
-        await step.run(store);
-        model = next;
+Deno.test(
+  "a power cut at any operation of a store that runs out of room loses nothing",
+  heavy,
+  async () => {
+    for (let stopAt = 0; stopAt < 60; stopAt++) {
+      const vfs = new MemoryVfs();
+      const store = await openWithReserve(vfs);
+      vfs.capacityBytes = vfs.usedBytes + 5_000;
+      let operations = 0;
+      vfs.beforeOperation = () => {
+        if (operations++ === stopAt) throw new Error("The power is gone");
+      };
+      let model = EMPTY;
+      let next = model;
+      try {
+        for (let n = 1; n <= 8; n++) {
+          const step = append(entriesOf(1, { first: n * 40 - 39, last: n * 40 }));
+          next = step.after(model);
+          await step.run(store);
+          model = next;
+        }
+        await store.reclaimRoom();
+      } catch {
+        // The model holds the state acknowledged by then.
       }
-      await store.reclaimRoom();
-    } catch {
-      // The model holds the state acknowledged by then.
+      vfs.beforeOperation = () => {};
+      vfs.crash(pcg32(stopAt));
+      vfs.capacityBytes = Number.POSITIVE_INFINITY;
+      const reopened = await openWithReserve(vfs);
+      const { recovered } = reopened;
+      const isOne = [model, next].some((each) => differenceFrom(each, recovered) === null);
+      assert(isOne, `operation ${stopAt}`);
+      await reopened.close();
     }
-    vfs.beforeOperation = () => {};
-    vfs.crash(pcg32(stopAt));
-    vfs.capacityBytes = Number.POSITIVE_INFINITY;
-    const reopened = await openWithReserve(vfs);
-    const { recovered } = reopened;
-    const isOne = [model, next].some((each) => differenceFrom(each, recovered) === null);
-    assert(isOne, `operation ${stopAt}`);
-    await reopened.close();
-  }
-});
+  },
+);

@@ -52,4 +52,6 @@ const twin: StoreSubject = {
   },
 };
 
-for (const subject of [onDeno, inMemory, twin]) storeContract(subject, Deno.test);
+for (const subject of [onDeno, inMemory, twin]) {
+  storeContract(subject, (name, fn) => Deno.test(name, fn));
+}

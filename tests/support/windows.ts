@@ -1,5 +1,7 @@
 // Tests of something that Windows or Wine lacks. They are skipped there, with the reason.
 
+import { TestOptions } from "./test_options.ts";
+
 export const IS_WINDOWS: boolean = Deno.build.os === "windows";
 
 const REASONS = {
@@ -10,14 +12,7 @@ const REASONS = {
   unlink: "an open file keeps its name under Wine, and on some file systems of Windows",
 };
 
-/** Declares what a test needs of POSIX: `unlessWindows("links").test(name, fn)`. */
-export function unlessWindows(feature: keyof typeof REASONS) {
-  const note = IS_WINDOWS ? ` (skipped: ${REASONS[feature]})` : "";
-  type Body = (t: Deno.TestContext) => void | Promise<void>;
-  return {
-    test: (name: string, fn: Body) => Deno.test({ name: name + note, ignore: IS_WINDOWS, fn }),
-    /** Runs the only part of a test that needs it. */
-    step: (parent: Deno.TestContext, name: string, fn: Body) =>
-      parent.step({ name: name + note, ignore: IS_WINDOWS, fn }),
-  };
+/** Returns the options of a test that needs POSIX: `Deno.test(name, unlessWindows("links"), fn)`. */
+export function unlessWindows(feature: keyof typeof REASONS): TestOptions {
+  return new TestOptions(IS_WINDOWS ? REASONS[feature] : null);
 }

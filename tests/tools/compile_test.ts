@@ -41,8 +41,9 @@ Deno.test("the document starts the bundle as the task says", async () => {
 const RUNTIME = "/bin/true";
 
 // Elsewhere its format is another, and Deno looks closer.
-needs(LINUX).test(
-  "the binary holds the program and none of the packages that only tests need",
+Deno.test(
+  "[system] the binary holds the program and none of the packages that only tests need",
+  needs(LINUX),
   async () => {
     const directory = await Deno.makeTempDir({ prefix: "raftkv_compile_" });
     const bundle = new URL("dist/raftkv.js", ROOT);

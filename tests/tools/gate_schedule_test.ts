@@ -37,11 +37,15 @@ Deno.test("jobs that mostly wait share a slot, unless there is only one", async 
   assertEquals(await schedule(1, times), { order: "abcdef", most: 1 });
 });
 
-needs(LINUX).test("the stored time of a job has the CPU time that it used", async () => {
-  const script = "while (process.cpuUsage().user < 1_100_000);";
-  const runner = new Runner({ requiresInstalled: false, print() {} });
-  const times = await runner.measure([{ name: "spin", args: ["eval", "--no-config", script] }]);
-  using directory = new TemporaryDirectory();
-  writeTimes(`${directory.path}/times.json`, times);
-  assertGreater(readTimes(`${directory.path}/times.json`).get("spin")!.cpu, 1);
-});
+Deno.test(
+  "[system] the stored time of a job has the CPU time that it used",
+  needs(LINUX),
+  async () => {
+    const script = "while (process.cpuUsage().user < 1_100_000);";
+    const runner = new Runner({ requiresInstalled: false, print() {} });
+    const times = await runner.measure([{ name: "spin", args: ["eval", "--no-config", script] }]);
+    using directory = new TemporaryDirectory();
+    writeTimes(`${directory.path}/times.json`, times);
+    assertGreater(readTimes(`${directory.path}/times.json`).get("spin")!.cpu, 1);
+  },
+);

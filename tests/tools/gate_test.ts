@@ -1,3 +1,4 @@
+import { pathToFileURL } from "node:url";
 import { assertArrayIncludes, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { checkJobs, testJobs } from "../gate/jobs.ts";
 import { causeOf, countOf } from "../gate/report.ts";
@@ -113,10 +114,15 @@ Deno.test("the ten slowest tests are listed, without their steps", () => {
   assertEquals([lines.length, slowestOf(timingsOf("job", "Checked 12 files"))], [11, null]);
 });
 
+const SAMPLES = new URL("./sample_tests.ts", import.meta.url).href;
+
 /** Runs the sample tests as a job, and returns the last paragraph of the log. */
-async function summary(selection: typeof TEST, requiresInstalled = false): Promise<string[]> {
+async function summary(
+  selection: typeof TEST,
+  requiresInstalled = false,
+  TEST_FILES = SAMPLES,
+): Promise<string[]> {
   const job = testJobs(new Map([["tests/a_test.ts", ""]]), selection)[0]!;
-  const TEST_FILES = new URL("./sample_tests.ts", import.meta.url).href;
   let last = "";
   const runner = new Runner({ requiresInstalled, print: (text) => last = text });
   await runner.run([{ ...job, env: { ...job.env, TEST_FILES } }]);
@@ -160,12 +166,47 @@ Deno.test("deno test -P skips the system tests, and the task test:only runs them
   assertEquals(countOf(await denoByHand("task", "test:only", file), false).passed, 3);
 });
 
-Deno.test("a heavy test that fails is reported at its own file and line", async () => {
+/** Returns the source of a test file that imports the options of tests. */
+function withOptions(...lines: readonly string[]): string {
+  const url = (name: string) => import.meta.resolve(`../support/${name}.ts`);
+  const imports = `import { heavy } from "${url("heavy")}"; import { slow } from "${
+    url("needs")
+  }";`;
+  return [imports, ...lines].join("\n");
+}
+
+Deno.test("a heavy or system test that fails is reported at its own file and line", async () => {
   using files = new TemporaryDirectory();
-  const source = `import { heavy } from "${import.meta.resolve("../support/heavy.ts")}";
-    heavy.test("fails", () => Promise.reject("wrong"));`;
-  const output = await denoByHand("test", "-A", "--no-check", files.write("own_test.js", source));
+  const source = withOptions(
+    'Deno.test("fails", heavy, () => Promise.reject("wrong"));',
+    'Deno.test("[system] fails", slow, () => Promise.reject("wrong"));',
+  );
+  const file = files.write("own_test.js", source);
+  const output = await denoByHand("test", "-A", "--no-check", "--env-file=tests/system.env", file);
   assertMatch(output, /^fails => .*own_test\.js:2:/m);
+  assertMatch(output, /^\[system\] fails => .*own_test\.js:3:/m);
+});
+
+Deno.test("deno test and the task test:only print the place and reason of a skipped test", async () => {
+  const file = "tests/tools/sample_tests.ts";
+  assertStringIncludes(
+    await denoByHand("test", "-P", "--no-check", file),
+    `Skipping ${file}:11: slow, run by deno task test:system\n`,
+  );
+  assertStringIncludes(
+    await denoByHand("task", "test:only", file),
+    `Skipping ${file}:10: no-such-program is not installed\n`,
+  );
+});
+
+Deno.test("a job fails if a system test lacks the prefix by which its task selects it", async () => {
+  using files = new TemporaryDirectory();
+  const summaryWith = (name: string) => {
+    const file = files.write("own_test.js", withOptions(`Deno.test("${name}", slow, () => {});`));
+    return summary(TEST, false, pathToFileURL(file).href);
+  };
+  assertEquals((await summaryWith("[system] a")).at(-1), "0 passed, 0 failed");
+  assertEquals((await summaryWith("a")).at(-1), "0 passed, 1 failed");
 });
 
 Deno.test("deno test -P has Deno KV, and runs long tests and Deno's faults only by name", async () => {
@@ -198,24 +239,28 @@ Deno.test("a warning of the linter fails its check", async () => {
   assertEquals(code, 1);
 });
 
-needs("bash").test("CI tries an installation three times, and then fails", async () => {
-  const script = read(".ci/run");
-  const definition = script.slice(script.indexOf("attempt() {"), script.indexOf("\nattempt "));
-  const endAfter = async (failures: number) => {
-    using directory = new TemporaryDirectory();
-    const { code, stdout } = await run("bash", [
-      "-euc",
-      `${definition}
+Deno.test(
+  "[system] CI tries an installation three times, and then fails",
+  needs("bash"),
+  async () => {
+    const script = read(".ci/run");
+    const definition = script.slice(script.indexOf("attempt() {"), script.indexOf("\nattempt "));
+    const endAfter = async (failures: number) => {
+      using directory = new TemporaryDirectory();
+      const { code, stdout } = await run("bash", [
+        "-euc",
+        `${definition}
       sleep() { :; }
       flaky() { echo >>calls; [ "$(wc -l <calls)" -gt ${failures} ]; }
       attempt flaky
       echo installed`,
-    ], { cwd: directory.path });
-    return [code, stdout.trimEnd().split("\n").at(-1)];
-  };
-  assertEquals(await endAfter(2), [0, "installed"]);
-  assertEquals(await endAfter(3), [1, "0 passed, 1 failed"]);
-});
+      ], { cwd: directory.path });
+      return [code, stdout.trimEnd().split("\n").at(-1)];
+    };
+    assertEquals(await endAfter(2), [0, "installed"]);
+    assertEquals(await endAfter(3), [1, "0 passed, 1 failed"]);
+  },
+);
 
 Deno.test("no task limits --allow-run, which Deno refuses while LD_LIBRARY_PATH is set", () => {
   assertEquals(JSON.stringify([project.tasks, SUBTASKS]).match(/--allow-run=\S+/g), null);
@@ -264,7 +309,7 @@ Deno.test("a job reaches its own servers although the environment names a proxy"
   assertEquals(runner.finish(), 0);
 });
 
-needs("git").test("Git checks out LF even with core.autocrlf", async () => {
+Deno.test("[system] Git checks out LF even with core.autocrlf", needs("git"), async () => {
   using clone = new TemporaryDirectory();
   clone.write(".gitattributes", read(".gitattributes"));
   clone.write("a.ts", "1;\n");
@@ -274,12 +319,21 @@ needs("git").test("Git checks out LF even with core.autocrlf", async () => {
   assertEquals(Deno.readTextFileSync(`${clone.path}/copy_a.ts`), "1;\n");
 });
 
-needs("git").test("Git and Docker ignore the private files that the manual writes", async () => {
-  using clone = new TemporaryDirectory();
-  clone.write(".gitignore", read(".gitignore"));
-  await run("git", ["init"], { cwd: clone.path });
-  const paths = ["pki/ca.key", "next/ca.key", "shop.token", "monday.backup.gz"];
-  const { stdout } = await run("git", ["check-ignore", ...paths], { cwd: clone.path });
-  assertEquals(stdout.trim().split("\n"), paths);
-  assertArrayIncludes(read(".dockerignore").split("\n"), ["pki", "next", "*.token", "*.backup.gz"]);
-});
+Deno.test(
+  "[system] Git and Docker ignore the private files that the manual writes",
+  needs("git"),
+  async () => {
+    using clone = new TemporaryDirectory();
+    clone.write(".gitignore", read(".gitignore"));
+    await run("git", ["init"], { cwd: clone.path });
+    const paths = ["pki/ca.key", "next/ca.key", "shop.token", "monday.backup.gz"];
+    const { stdout } = await run("git", ["check-ignore", ...paths], { cwd: clone.path });
+    assertEquals(stdout.trim().split("\n"), paths);
+    assertArrayIncludes(read(".dockerignore").split("\n"), [
+      "pki",
+      "next",
+      "*.token",
+      "*.backup.gz",
+    ]);
+  },
+);

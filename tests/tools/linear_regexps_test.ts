@@ -63,7 +63,7 @@ function faultsIn(path: string, code: string): string[] {
   return faults;
 }
 
-slow.test("every regular expression of the product is linear", () => {
+Deno.test("[system] every regular expression of the product is linear", slow, () => {
   const faults: string[] = [];
   const options = { includeDirs: false, includeSymlinks: false } as const;
   for (const member of MEMBERS) {

@@ -35,16 +35,20 @@ async function runTool(script: string, flag: string) {
 }
 
 for (const [task, script, ...wrong] of TOOLS) {
-  heavy.test(`deno task ${task} refuses flags that it cannot take, and begins nothing`, async () => {
-    for (const flag of ["--nonsense", ...wrong]) {
-      const { code, out, lines } = await runTool(script, flag);
-      assertEquals([code, out, lines.length], [2, "", 2], `${flag}: ${lines.join("; ")}`);
-      assertEquals(lines[0]?.startsWith("Cannot "), true, lines[0]);
-      assertEquals(lines[1], `Try: deno task ${task} --help`);
-    }
-  });
+  Deno.test(
+    `deno task ${task} refuses flags that it cannot take, and begins nothing`,
+    heavy,
+    async () => {
+      for (const flag of ["--nonsense", ...wrong]) {
+        const { code, out, lines } = await runTool(script, flag);
+        assertEquals([code, out, lines.length], [2, "", 2], `${flag}: ${lines.join("; ")}`);
+        assertEquals(lines[0]?.startsWith("Cannot "), true, lines[0]);
+        assertEquals(lines[1], `Try: deno task ${task} --help`);
+      }
+    },
+  );
 
-  heavy.test(`deno task ${task} has help`, async () => {
+  Deno.test(`deno task ${task} has help`, heavy, async () => {
     const { code, out, lines } = await runTool(script, "--help");
     assertEquals([code, lines.join("")], [0, ""]);
     assertEquals(out.includes("--"), true, out);

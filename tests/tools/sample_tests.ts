@@ -6,8 +6,8 @@ import { needs, slow } from "../support/needs.ts";
 
 Deno.test("passes", () => {});
 Deno.test("fails", () => fail());
-heavy.test("passes at a cost", () => {});
-needs("no-such-program").test("is skipped", () => fail());
-slow.test("skips a step", async (t) => {
-  await needs("no-such-program").step(t, "is skipped", () => fail());
+Deno.test("passes at a cost", heavy, () => {});
+Deno.test("[system] is skipped", needs("no-such-program"), () => fail());
+Deno.test("[system] skips a step", slow, async (t) => {
+  await t.step({ ...needs("no-such-program").step("is skipped"), fn: () => fail() });
 });

@@ -4,12 +4,15 @@ import { type ContractNetwork, transportContract } from "@raftkv/transport/testi
 import { dialWs } from "../../transport/open_mesh.ts";
 import { listenWs, type LoopbackNode, type LoopbackOptions, startNode } from "./loopback.ts";
 
-transportContract({ name: "memory", network: memoryNetwork }, Deno.test);
-transportContract({ name: "mesh", network: () => meshNetwork() }, Deno.test);
+transportContract({ name: "memory", network: memoryNetwork }, (name, fn) => Deno.test(name, fn));
+transportContract(
+  { name: "mesh", network: () => meshNetwork() },
+  (name, fn) => Deno.test(name, fn),
+);
 transportContract({
   name: "mesh with a secret behind ws",
   network: () => meshNetwork({ secret: "s3cret", listen: listenWs }),
-}, Deno.test);
+}, (name, fn) => Deno.test(name, fn));
 
 function memoryNetwork(): ContractNetwork {
   const hub = new MemoryHub();

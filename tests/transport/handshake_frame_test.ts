@@ -97,7 +97,7 @@ Deno.test("a refusal with an unknown code has no reason", () => {
   assertEquals(parseHandshake(bytes), ok({ ...FRAME, kind: "refuse", refusal: null }));
 });
 
-heavy.test("a damaged frame never makes the parser throw", () => {
+Deno.test("a damaged frame never makes the parser throw", heavy, () => {
   const random = pcg32(1);
   const below = (limit: number) => Math.floor(random() * limit);
   for (let round = 0; round < 20_000; round++) {

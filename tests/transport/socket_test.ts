@@ -58,7 +58,7 @@ Deno.test("a dialed socket turns Nagle's algorithm off", async () => {
 
 for (const [role, victim, survivor] of [["acceptor", B, A], ["dialer", A, B]] as const) {
   const name = `a killed ${role} is detected by its socket, not by its silence`;
-  unlessWindows("closeAtKill").test(name, async () => {
+  Deno.test(name, unlessWindows("closeAtKill"), async () => {
     const log = new EventLog();
     const node = await startNode(survivor, { events: log });
     const child = new Deno.Command(Deno.execPath(), {

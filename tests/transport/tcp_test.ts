@@ -6,7 +6,7 @@ import { NETWORK_NAMESPACES } from "../deploy/namespaces.ts";
 import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { needs } from "../support/needs.ts";
 
-const { test } = needs(NETWORK_NAMESPACES);
+const NEEDS = needs(NETWORK_NAMESPACES);
 
 const ADDRESSES = ["127.0.0.4", "127.0.0.5", "127.0.0.6"];
 
@@ -38,17 +38,25 @@ async function dial(place: number, { isPermitted = false } = {}): Promise<string
   return (await runOrThrow("unshare", args, { stdin })).trimEnd();
 }
 
-test("the permission for a name reaches its first address", async () => {
+Deno.test("[system] the permission for a name reaches its first address", NEEDS, async () => {
   assertEquals(await dial(0), "connected");
 });
 
-test("a failed dial names the addresses that the permission does not cover", async () => {
-  assertMatch(
-    await dial(1),
-    /^connect ECONNREFUSED [\d.]+:8001(?:, --allow-net does not cover [\d.]+:8001){2}$/,
-  );
-});
+Deno.test(
+  "[system] a failed dial names the addresses that the permission does not cover",
+  NEEDS,
+  async () => {
+    assertMatch(
+      await dial(1),
+      /^connect ECONNREFUSED [\d.]+:8001(?:, --allow-net does not cover [\d.]+:8001){2}$/,
+    );
+  },
+);
 
-test("a dial goes on to a later address that the permission covers", async () => {
-  assertEquals(await dial(2, { isPermitted: true }), "connected");
-});
+Deno.test(
+  "[system] a dial goes on to a later address that the permission covers",
+  NEEDS,
+  async () => {
+    assertEquals(await dial(2, { isPermitted: true }), "connected");
+  },
+);

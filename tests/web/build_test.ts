@@ -26,17 +26,21 @@ const EXPECTED = {
 const LOADED_ON_DEMAND = ["editor.js", "seed.js", "rules.json", "licenses.txt"];
 
 for (const [page, { kilobytes, packages }] of Object.entries(EXPECTED)) {
-  slow.test(`the ${page} loads less than ${kilobytes} KB, and has licence notices`, async () => {
-    const files = await PAGES.get(page)!();
-    const sizes = Object.entries(files).filter(([name]) => !LOADED_ON_DEMAND.includes(name))
-      .map(([, text]) => gzipSync(text, { level: 9 }).length);
-    assertLess(sizes.reduce((sum, size) => sum + size), kilobytes * 1_000);
-    const notices = files["licenses.txt"] ?? "";
-    // CodeMirror consists of many packages.
-    const names = notices.match(/^\S+(?=@\d)/gm)?.map((name) =>
-      name.replace(/^(@codemirror|@lezer)\/.*/, "$1")
-    );
-    assertEquals([...new Set(names)], packages);
-    assertMatch(notices, /Copyright .* Jason Miller/);
-  });
+  Deno.test(
+    `[system] the ${page} loads less than ${kilobytes} KB, and has licence notices`,
+    slow,
+    async () => {
+      const files = await PAGES.get(page)!();
+      const sizes = Object.entries(files).filter(([name]) => !LOADED_ON_DEMAND.includes(name))
+        .map(([, text]) => gzipSync(text, { level: 9 }).length);
+      assertLess(sizes.reduce((sum, size) => sum + size), kilobytes * 1_000);
+      const notices = files["licenses.txt"] ?? "";
+      // CodeMirror consists of many packages.
+      const names = notices.match(/^\S+(?=@\d)/gm)?.map((name) =>
+        name.replace(/^(@codemirror|@lezer)\/.*/, "$1")
+      );
+      assertEquals([...new Set(names)], packages);
+      assertMatch(notices, /Copyright .* Jason Miller/);
+    },
+  );
 }

@@ -51,16 +51,20 @@ async function forget({ kv }: TestNode): Promise<number> {
   return revision;
 }
 
-heavy.test("just below the limit, the undo of a deletion works after the compaction", () =>
-  withNode(async (node) => {
-    await fill(node.kv, BELOW);
-    const deleted = await node.command("del --prefix a/");
-    assertStringIncludes(deleted.stderr, SHORTENED);
-    assertStringIncludes(deleted.stderr, "the history now begins at revision");
-    assert(await compacted(node) > 0);
-    assertEquals((await node.command(`${undoIn(deleted)} --yes`)).code, 0);
-    assertEquals(await node.kv.count({ prefix: "a/" }), BELOW);
-  }, SMALL));
+Deno.test(
+  "just below the limit, the undo of a deletion works after the compaction",
+  heavy,
+  () =>
+    withNode(async (node) => {
+      await fill(node.kv, BELOW);
+      const deleted = await node.command("del --prefix a/");
+      assertStringIncludes(deleted.stderr, SHORTENED);
+      assertStringIncludes(deleted.stderr, "the history now begins at revision");
+      assert(await compacted(node) > 0);
+      assertEquals((await node.command(`${undoIn(deleted)} --yes`)).code, 0);
+      assertEquals(await node.kv.count({ prefix: "a/" }), BELOW);
+    }, SMALL),
+);
 
 Deno.test("just above the limit, a person is asked, and a script deletes without an undo", () =>
   withNode(async (node) => {
@@ -125,56 +129,68 @@ Deno.test("the history of a nearly full store is smaller, and a full store may r
     assertEquals(undoIn(deleted), undefined);
   }, { "quota-bytes": "1MiB" }));
 
-slow.test("a deletion that the halving of the history takes along offers no undo", () =>
-  withNode(async (node) => {
-    // Six batches fit, but not beside the revision before them, and half of seven is three.
-    await fill(node.kv, 5_000, "v");
-    await node.kv.put("large", "v".repeat(900_000));
-    await forget(node);
-    await node.kv.delete("large");
-    const deleted = await node.command("del --prefix a/");
-    assertMatch(deleted.stderr, /no room for this change[^]*has not kept this change/);
-    assertEquals([deleted.code, undoIn(deleted)], [0, undefined]);
-  }, { "history-bytes-max": "2000000" }));
+Deno.test(
+  "[system] a deletion that the halving of the history takes along offers no undo",
+  slow,
+  () =>
+    withNode(async (node) => {
+      // Six batches fit, but not beside the revision before them, and half of seven is three.
+      await fill(node.kv, 5_000, "v");
+      await node.kv.put("large", "v".repeat(900_000));
+      await forget(node);
+      await node.kv.delete("large");
+      const deleted = await node.command("del --prefix a/");
+      assertMatch(deleted.stderr, /no room for this change[^]*has not kept this change/);
+      assertEquals([deleted.code, undoIn(deleted)], [0, undefined]);
+    }, { "history-bytes-max": "2000000" }),
+);
 
 for (const count of [BELOW, ABOVE]) {
-  slow.test(`a rollback that deletes ${count} keys offers an undo only if it works`, () =>
-    withNode(async (node) => {
-      const { kv, command } = node;
-      using directory = new TemporaryDirectory();
-      await command(`snapshot save ${directory.path}/empty`);
-      await fill(kv, count);
-      await forget(node);
-      const rolled = await command(`rollback a/ --from ${directory.path}/empty --yes`);
-      assertEquals([rolled.code, await kv.count({ prefix: "a/" })], [0, 0]);
-      assertEquals(rolled.stderr.includes(LOST), count === ABOVE);
-      await compacted(node);
-      if (count === ABOVE) return assertEquals(undoIn(rolled), undefined);
-      await command(`${undoIn(rolled)} --yes`);
-      assertEquals(await kv.count({ prefix: "a/" }), count);
-    }, SMALL));
-
-  slow.test(`an import that overwrites ${count} keys asks only if no rollback can undo it`, () =>
-    withNode(async (node) => {
-      const { kv, command } = node;
-      await fill(kv, count);
-      const before = await forget(node);
-      const given = { isTerminal: true, stdin: "no\n", files: { file: fileOf(count) } };
-      const asked = await command("import file", given);
-      assertEquals(
-        [asked.code, asked.stderr.includes(LOST)],
-        count === ABOVE ? [1, true] : [0, false],
-      );
-      if (count === BELOW) {
+  Deno.test(
+    `[system] a rollback that deletes ${count} keys offers an undo only if it works`,
+    slow,
+    () =>
+      withNode(async (node) => {
+        const { kv, command } = node;
+        using directory = new TemporaryDirectory();
+        await command(`snapshot save ${directory.path}/empty`);
+        await fill(kv, count);
+        await forget(node);
+        const rolled = await command(`rollback a/ --from ${directory.path}/empty --yes`);
+        assertEquals([rolled.code, await kv.count({ prefix: "a/" })], [0, 0]);
+        assertEquals(rolled.stderr.includes(LOST), count === ABOVE);
         await compacted(node);
-        assertEquals((await command(`rollback a/ --to ${before} --yes`)).code, 0);
-      }
-      assertEquals((await kv.get(keyOf(0)))?.value, valueOf("o"));
-      if (count === BELOW) return;
-      const piped = await command("import -", { stdin: fileOf(count) });
-      assertMatch(piped.stderr, /has not kept this change.*raftkv snapshot save/);
-      assertEquals([piped.code, await compacted(node) > before], [0, true]);
-    }, SMALL));
+        if (count === ABOVE) return assertEquals(undoIn(rolled), undefined);
+        await command(`${undoIn(rolled)} --yes`);
+        assertEquals(await kv.count({ prefix: "a/" }), count);
+      }, SMALL),
+  );
+
+  Deno.test(
+    `[system] an import that overwrites ${count} keys asks only if no rollback can undo it`,
+    slow,
+    () =>
+      withNode(async (node) => {
+        const { kv, command } = node;
+        await fill(kv, count);
+        const before = await forget(node);
+        const given = { isTerminal: true, stdin: "no\n", files: { file: fileOf(count) } };
+        const asked = await command("import file", given);
+        assertEquals(
+          [asked.code, asked.stderr.includes(LOST)],
+          count === ABOVE ? [1, true] : [0, false],
+        );
+        if (count === BELOW) {
+          await compacted(node);
+          assertEquals((await command(`rollback a/ --to ${before} --yes`)).code, 0);
+        }
+        assertEquals((await kv.get(keyOf(0)))?.value, valueOf("o"));
+        if (count === BELOW) return;
+        const piped = await command("import -", { stdin: fileOf(count) });
+        assertMatch(piped.stderr, /has not kept this change.*raftkv snapshot save/);
+        assertEquals([piped.code, await compacted(node) > before], [0, true]);
+      }, SMALL),
+  );
 }
 
 Deno.test("a rollback that pushes out the revision that it reads promises no resumption", () =>
@@ -199,18 +215,23 @@ Deno.test("an import of more transactions than the history has revisions asks", 
     assertEquals(JSON.parse((await command("import many --json", given)).stdout).undoable, false);
   }, { "history-revisions-max": "5" }));
 
-slow.test("an import of a pipe warns before its end", () =>
-  withNode(async ({ kv, env }) => {
-    const line = new TextEncoder().encode(`${fileOf(200)}\n`);
-    const stdinStream = new ReadableStream<Uint8Array>({
-      pull: (stream) => run.stderr.text.includes(SHORTENED) ? stream.close() : stream.enqueue(line),
-    }, { highWaterMark: 0 });
-    await fill(kv, 200);
-    const run: FakeSurroundings = new FakeSurroundings(["import", "-"], { env, stdinStream });
-    assertEquals(await runProgram(run), 0);
-  }, SMALL));
+Deno.test(
+  "[system] an import of a pipe warns before its end",
+  slow,
+  () =>
+    withNode(async ({ kv, env }) => {
+      const line = new TextEncoder().encode(`${fileOf(200)}\n`);
+      const stdinStream = new ReadableStream<Uint8Array>({
+        pull: (stream) =>
+          run.stderr.text.includes(SHORTENED) ? stream.close() : stream.enqueue(line),
+      }, { highWaterMark: 0 });
+      await fill(kv, 200);
+      const run: FakeSurroundings = new FakeSurroundings(["import", "-"], { env, stdinStream });
+      assertEquals(await runProgram(run), 0);
+    }, SMALL),
+);
 
-slow.test("the warning names the newest scheduled backup", async () => {
+Deno.test("[system] the warning names the newest scheduled backup", slow, async () => {
   using directory = new TemporaryDirectory();
   const settings = { data: `${directory.path}/data`, "backup-dir": `${directory.path}/backups` };
   await withNode(async ({ kv, command }) => {
@@ -223,7 +244,7 @@ slow.test("the warning names the newest scheduled backup", async () => {
   }, { ...SMALL, ...settings });
 });
 
-slow.test("the leader's limits decide, whichever node is asked", async () => {
+Deno.test("[system] the leader's limits decide, whichever node is asked", slow, async () => {
   await using cluster = await Cluster.start();
   const [small, other] = cluster.nodes;
   await small!.stop();
@@ -239,8 +260,9 @@ slow.test("the leader's limits decide, whichever node is asked", async () => {
   assertStringIncludes(deleted.stderr, LOST);
 });
 
-needs(historyOf(THIRD_RELEASE)).test(
-  "nodes that do not report their limits get no promise",
+Deno.test(
+  "[system] nodes that do not report their limits get no promise",
+  needs(historyOf(THIRD_RELEASE)),
   () =>
     withRelease(THIRD_RELEASE, async ({ main }) => {
       await using cluster = await Cluster.start([], { main });

@@ -30,8 +30,10 @@ Deno.test("every command has a case with broken streams", async () => {
 });
 
 for (const [path, cases] of Object.entries(CASES)) {
-  (SAMPLE.includes(path) ? heavy : slow).test(
-    `${path} has a true exit code when its streams are broken`,
+  const options = SAMPLE.includes(path) ? heavy : slow;
+  Deno.test(
+    options.prefix + `${path} has a true exit code when its streams are broken`,
+    options,
     async () => {
       for (const prepare of cases) {
         for (const [name, breakage] of Object.entries(BREAKAGES)) {

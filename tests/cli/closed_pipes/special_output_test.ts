@@ -19,15 +19,19 @@ for (const line of ["--help", "watch --initial", "lock nightly", "elect cron me"
     }));
 }
 
-heavy.test("a list reads no further page for a reader who has left", () =>
-  withNode(async ({ env, command }) => {
-    const stdin = Array.from({ length: 501 }, (_, at) => `{"key":"k${at}","value":1}\n`).join("");
-    assertEquals((await command("import -", { stdin })).code, 0);
-    for (const line of ["list", "export", "search k"]) {
-      const run = new BrokenRun(line, { env, stdout: CLOSED });
-      assertEquals([await run.code, run.writes, run.surroundings.stderr.text], [0, 1, ""], line);
-    }
-  }));
+Deno.test(
+  "a list reads no further page for a reader who has left",
+  heavy,
+  () =>
+    withNode(async ({ env, command }) => {
+      const stdin = Array.from({ length: 501 }, (_, at) => `{"key":"k${at}","value":1}\n`).join("");
+      assertEquals((await command("import -", { stdin })).code, 0);
+      for (const line of ["list", "export", "search k"]) {
+        const run = new BrokenRun(line, { env, stdout: CLOSED });
+        assertEquals([await run.code, run.writes, run.surroundings.stderr.text], [0, 1, ""], line);
+      }
+    }),
+);
 
 Deno.test("a lease is kept alive without a reader, until it ends", () =>
   withNode(async ({ env, command }) => {
@@ -71,8 +75,9 @@ Deno.test("a token that can neither be shown nor revoked is named, with the exit
     assertStringIncludes(surroundings.stderr.text, "run raftkv token revoke ada");
   }));
 
-needs("bash").test(
-  "a process whose pipe has no reader finishes its work",
+Deno.test(
+  "[system] a process whose pipe has no reader finishes its work",
+  needs("bash"),
   () =>
     withNode(async ({ env, kv }) => {
       // The reader has exited before the first command starts.

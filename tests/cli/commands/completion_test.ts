@@ -25,30 +25,34 @@ const ASKED: Readonly<Record<string, (script: string, line: string) => readonly 
 };
 
 for (const [shell, asked] of Object.entries(ASKED)) {
-  needs(shell).test(`${shell} completes commands, subcommands and flags`, async () => {
-    const { stdout: script } = await raftkv(["completion", shell]);
-    // fish writes into its home.
-    using home = new TemporaryDirectory();
-    const env = { HOME: home.path };
-    const complete = async (line: string) => {
-      const { stdout, stderr } = await run(shell, asked(script, line), { env });
-      assertEquals(stderr, "");
-      return stdout.split("\n").map((word) => word.split("\t")[0]);
-    };
-    const commands = await complete("raftkv ");
-    for (const { name } of COMMANDS) assert(commands.includes(name), name);
-    assert((await complete("raftkv lease ")).includes("keep-alive"));
-    assert((await complete("raftkv put --t")).includes("--ttl"));
-    assert(!(await complete("raftkv get --t")).includes("--ttl"));
-    assert((await complete("raftkv --node http://localhost:1 sta")).includes("status"));
-    assert((await complete("raftkv member --wait add --l")).includes("--learner"));
-    assert((await complete("raftkv token --role list cr")).includes("create"));
-    assert(!(await complete("raftkv member list --l")).includes("--learner"));
-    assert(!(await complete("raftkv member remove ")).includes("add"));
-    assert(!(await complete("raftkv role put --t")).includes("--ttl"));
-    assert(!(await complete("raftkv --timeout ")).includes("status"));
-    assert(!(await complete("raftkv lock a -- ls --t")).includes("--ttl"));
-  });
+  Deno.test(
+    `[system] ${shell} completes commands, subcommands and flags`,
+    needs(shell),
+    async () => {
+      const { stdout: script } = await raftkv(["completion", shell]);
+      // fish writes into its home.
+      using home = new TemporaryDirectory();
+      const env = { HOME: home.path };
+      const complete = async (line: string) => {
+        const { stdout, stderr } = await run(shell, asked(script, line), { env });
+        assertEquals(stderr, "");
+        return stdout.split("\n").map((word) => word.split("\t")[0]);
+      };
+      const commands = await complete("raftkv ");
+      for (const { name } of COMMANDS) assert(commands.includes(name), name);
+      assert((await complete("raftkv lease ")).includes("keep-alive"));
+      assert((await complete("raftkv put --t")).includes("--ttl"));
+      assert(!(await complete("raftkv get --t")).includes("--ttl"));
+      assert((await complete("raftkv --node http://localhost:1 sta")).includes("status"));
+      assert((await complete("raftkv member --wait add --l")).includes("--learner"));
+      assert((await complete("raftkv token --role list cr")).includes("create"));
+      assert(!(await complete("raftkv member list --l")).includes("--learner"));
+      assert(!(await complete("raftkv member remove ")).includes("add"));
+      assert(!(await complete("raftkv role put --t")).includes("--ttl"));
+      assert(!(await complete("raftkv --timeout ")).includes("status"));
+      assert(!(await complete("raftkv lock a -- ls --t")).includes("--ttl"));
+    },
+  );
 }
 
 /** Starts a shell at a terminal of its own and types into it: zsh completes in its editor alone. */
@@ -79,7 +83,7 @@ ${
 /** Far beyond what a shell takes. */
 const EDITOR_MS_MAX = 60_000;
 
-needs("zsh").test("zsh completes commands, subcommands and flags", async () => {
+Deno.test("[system] zsh completes commands, subcommands and flags", needs("zsh"), async () => {
   const { stdout } = await raftkv(["completion", "zsh"]);
   const script = await Deno.makeTempFile();
   await Deno.writeTextFile(script, stdout);
@@ -104,16 +108,20 @@ needs("zsh").test("zsh completes commands, subcommands and flags", async () => {
   assertEquals(lines, typed.map(([, text]) => text));
 });
 
-needs("zsh").test("zsh completes at the first TAB out of a folder of functions", async () => {
-  const { stdout } = await raftkv(["completion", "zsh"]);
-  const folder = await Deno.makeTempDir({ prefix: "raftkv_" });
-  await Deno.writeTextFile(`${folder}/_raftkv`, stdout);
-  const args = ["-fc", IN_EDITOR({ folder }, [["raftkv stat", "raftkv status"]])];
-  const signal = AbortSignal.timeout(EDITOR_MS_MAX);
-  const shown = await run("zsh", args, { env: NO_HOME, signal });
-  await Deno.remove(folder, { recursive: true });
-  assertEquals(shown.stdout, "raftkv status\n");
-});
+Deno.test(
+  "[system] zsh completes at the first TAB out of a folder of functions",
+  needs("zsh"),
+  async () => {
+    const { stdout } = await raftkv(["completion", "zsh"]);
+    const folder = await Deno.makeTempDir({ prefix: "raftkv_" });
+    await Deno.writeTextFile(`${folder}/_raftkv`, stdout);
+    const args = ["-fc", IN_EDITOR({ folder }, [["raftkv stat", "raftkv status"]])];
+    const signal = AbortSignal.timeout(EDITOR_MS_MAX);
+    const shown = await run("zsh", args, { env: NO_HOME, signal });
+    await Deno.remove(folder, { recursive: true });
+    assertEquals(shown.stdout, "raftkv status\n");
+  },
+);
 
 /** As much of a name as tells it from the others, but not all of it. */
 function beginningOf(name: string, names: readonly string[]): string {

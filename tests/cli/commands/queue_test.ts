@@ -168,7 +168,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   },
 };
 
-heavy.test("raftkv queue", async (test) => {
+Deno.test("raftkv queue", heavy, async (test) => {
   await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.closed, data: ":memory:" });
   const options = { endpoints: [url], token: site.root, timeoutMs: 60_000 };

@@ -108,19 +108,23 @@ Deno.test("a rollback shows its changes, asks, and prints the line that undoes i
     assertEquals(await listed(), before);
   }));
 
-heavy.test("a large prefix is deleted in batches, and comes back by the printed line", () =>
-  withNode(async ({ kv, command }) => {
-    for (let batch = 0; batch < 33; batch++) {
-      const puts = Array.from({ length: 128 }, (_, at) => put(`c/${batch}/${at}`, at));
-      await kv.txn().then(...puts).commit();
-    }
-    assertEquals((await command("del --prefix c/ --dry-run")).stdout, "would delete 4224 keys\n");
-    const { stdout, stderr } = await command("del --prefix c/");
-    assertMatch(stdout, /^deleted 4224 keys at revision \d+\n$/);
-    assertStringIncludes(stderr, "not atomically");
-    const back = await command(`${advised(stderr, "to undo")} --yes --json`);
-    assertEquals([JSON.parse(back.stdout).restored, await kv.count()], [4_224, 4_224]);
-  }));
+Deno.test(
+  "a large prefix is deleted in batches, and comes back by the printed line",
+  heavy,
+  () =>
+    withNode(async ({ kv, command }) => {
+      for (let batch = 0; batch < 33; batch++) {
+        const puts = Array.from({ length: 128 }, (_, at) => put(`c/${batch}/${at}`, at));
+        await kv.txn().then(...puts).commit();
+      }
+      assertEquals((await command("del --prefix c/ --dry-run")).stdout, "would delete 4224 keys\n");
+      const { stdout, stderr } = await command("del --prefix c/");
+      assertMatch(stdout, /^deleted 4224 keys at revision \d+\n$/);
+      assertStringIncludes(stderr, "not atomically");
+      const back = await command(`${advised(stderr, "to undo")} --yes --json`);
+      assertEquals([JSON.parse(back.stdout).restored, await kv.count()], [4_224, 4_224]);
+    }),
+);
 
 Deno.test("a deletion names etcd's API for more binary keys than a transaction takes", () =>
   withNode(async ({ kv, env, command }) => {

@@ -44,8 +44,9 @@ Deno.test("run starts nothing without its prefix, and tells of one without keys"
     assertEquals([code, stderr], [0, "note: env/ has no keys\n"]);
   }));
 
-needs(LINUX).test(
-  "a key that is too long for a variable is skipped",
+Deno.test(
+  "[system] a key that is too long for a variable is skipped",
+  needs(LINUX),
   () =>
     withNode(async ({ kv, command }) => {
       await kv.put("env/A", "x".repeat(131_069));

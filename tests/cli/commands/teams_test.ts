@@ -94,7 +94,7 @@ Deno.test("a rollback restores all but the keys whose lease it may not use, and 
   await assertRejects(rollBack, KvError, 'may not write the key "own/b"');
 });
 
-heavy.test("a store that leases have filled says so", async () => {
+Deno.test("a store that leases have filled says so", heavy, async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:", "quota-bytes": "1MiB" });
   const request = { method: "POST", body: '{"ttl": 86400}' };

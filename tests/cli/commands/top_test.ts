@@ -22,7 +22,7 @@ interface Report {
   readonly clients: readonly TypeOf<"ClientLoad">[];
 }
 
-heavy.test("top adds up all members, each once, and goes on without a leader", async () => {
+Deno.test("top adds up all members, each once, and goes on without a leader", heavy, async () => {
   await using site = new InProcessCluster();
   const nodes = await site.startMembers(IDS, site.closed);
   const { url } = nodes[0]!;

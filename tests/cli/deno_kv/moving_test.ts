@@ -115,54 +115,65 @@ Deno.test("a file moves in with its log, its expiry and a word on its queue, and
   );
 });
 
-heavy.test("an exported file keeps the expiry, and serves Deno.openKv for reads, checks and queues", async () => {
-  await using here = await stage();
-  await fillWithSamples(here.kv);
-  await fillWithNumbers(here.kv);
-  await here.kv.set(["session"], 1, { expireIn: DAY_MS });
-  assertMatch(await here.raftkv(["export", "--deno-kv", here.file]), /^0 wrote 913 keys/);
-  assertEquals([...here.files().keys()], ["my app.db"]);
-  {
-    using local = await Deno.openKv(here.file);
-    assertEquals(await contentOf(local), await contentOf(here.kv));
-    const entry = await local.get([1]);
-    const update = () => local.atomic().check(entry).set([1], 2).enqueue(1).commit();
-    assertEquals([(await update()).ok, (await update()).ok], [true, false]);
-  }
-  const second = `${here.file}2`;
-  await here.raftkv(["export", "--deno-kv", second]);
-  const sql = new DatabaseSync(second);
-  const expire = sql.prepare("UPDATE kv SET expiration_ms = 1 WHERE expiration_ms = ?");
-  expire.run(Number(await here.kv.expiresAt(["session"])));
-  sql.close();
-  assertMatch(await here.raftkv(["import", second]), /^0 stored 912 keys .* skipped 1 expired key/);
-});
+Deno.test(
+  "an exported file keeps the expiry, and serves Deno.openKv for reads, checks and queues",
+  heavy,
+  async () => {
+    await using here = await stage();
+    await fillWithSamples(here.kv);
+    await fillWithNumbers(here.kv);
+    await here.kv.set(["session"], 1, { expireIn: DAY_MS });
+    assertMatch(await here.raftkv(["export", "--deno-kv", here.file]), /^0 wrote 913 keys/);
+    assertEquals([...here.files().keys()], ["my app.db"]);
+    {
+      using local = await Deno.openKv(here.file);
+      assertEquals(await contentOf(local), await contentOf(here.kv));
+      const entry = await local.get([1]);
+      const update = () => local.atomic().check(entry).set([1], 2).enqueue(1).commit();
+      assertEquals([(await update()).ok, (await update()).ok], [true, false]);
+    }
+    const second = `${here.file}2`;
+    await here.raftkv(["export", "--deno-kv", second]);
+    const sql = new DatabaseSync(second);
+    const expire = sql.prepare("UPDATE kv SET expiration_ms = 1 WHERE expiration_ms = ?");
+    expire.run(Number(await here.kv.expiresAt(["session"])));
+    sql.close();
+    assertMatch(
+      await here.raftkv(["import", second]),
+      /^0 stored 912 keys .* skipped 1 expired key/,
+    );
+  },
+);
 
-heavy.test("a database moves to a server, and back with the permissions of the command", async () => {
-  await using here = await stage();
-  await using there = await otherServer();
-  await fillWithSamples(here.kv);
-  for (let key = 0; key < 14; key++) {
-    await here.kv.set([key], new Uint8Array(65_536), { expireIn: DAY_MS });
-  }
-  const content = await contentOf(here.kv);
-  assertStringIncludes(
-    await here.raftkv(["export", "--deno-kv", there.url], WITH_TOKEN),
-    `0 wrote ${SAMPLE_COUNT + 14} keys`,
-  );
-  await here.kv.deletePrefix([]);
-  await using back = task([
-    "raftkv",
-    "import",
-    there.url,
-    "--node",
-    here.kv.node.url,
-    "--database=app",
-  ], WITH_TOKEN);
-  assertEquals((await back.ended).code, 0, back.stderr);
-  assertEquals(await contentOf(here.kv), content);
-  assert(await here.kv.expiresAt([0]) !== null);
-});
+Deno.test(
+  "a database moves to a server, and back with the permissions of the command",
+  heavy,
+  async () => {
+    await using here = await stage();
+    await using there = await otherServer();
+    await fillWithSamples(here.kv);
+    for (let key = 0; key < 14; key++) {
+      await here.kv.set([key], new Uint8Array(65_536), { expireIn: DAY_MS });
+    }
+    const content = await contentOf(here.kv);
+    assertStringIncludes(
+      await here.raftkv(["export", "--deno-kv", there.url], WITH_TOKEN),
+      `0 wrote ${SAMPLE_COUNT + 14} keys`,
+    );
+    await here.kv.deletePrefix([]);
+    await using back = task([
+      "raftkv",
+      "import",
+      there.url,
+      "--node",
+      here.kv.node.url,
+      "--database=app",
+    ], WITH_TOKEN);
+    assertEquals((await back.ended).code, 0, back.stderr);
+    assertEquals(await contentOf(here.kv), content);
+    assert(await here.kv.expiresAt([0]) !== null);
+  },
+);
 
 /** Starts a server with 900 keys, which interrupts an import once it has stored 500. */
 async function interruptingServer(interrupt: () => void) {

@@ -30,21 +30,27 @@ async function helpOf(command: readonly string[]): Promise<string> {
   return stdout + stderr;
 }
 
-needs(ETCDCTL).test("no command or flag in the help of etcdctl is unknown", async () => {
-  const [, list = ""] = (await helpOf([])).split(/^(?:COMMANDS|OPTIONS):$/m);
-  const commands = Array.from(list.matchAll(/^\t([a-z -]+)\t/gm), ([, path]) => path!.split(" "));
-  assertGreater(commands.length, 45);
-  for (const command of commands.filter(([name]) => name !== "help")) {
-    await checkIsHandled(command);
-    const flags = [...(await helpOf(command)).matchAll(/^ {2}(?:(-\w),| {3}) (--[a-z-]+)(\[?)=/gm)];
-    assertGreater(flags.length, 15, command.join(" "));
-    for (const [, short, long, isSwitch] of flags) {
-      for (const flag of [long!, ...short ? [short] : []]) {
-        await checkIsHandled([...command, flag, ...isSwitch ? [] : ["7"]]);
+Deno.test(
+  "[system] no command or flag in the help of etcdctl is unknown",
+  needs(ETCDCTL),
+  async () => {
+    const [, list = ""] = (await helpOf([])).split(/^(?:COMMANDS|OPTIONS):$/m);
+    const commands = Array.from(list.matchAll(/^\t([a-z -]+)\t/gm), ([, path]) => path!.split(" "));
+    assertGreater(commands.length, 45);
+    for (const command of commands.filter(([name]) => name !== "help")) {
+      await checkIsHandled(command);
+      const flags = [
+        ...(await helpOf(command)).matchAll(/^ {2}(?:(-\w),| {3}) (--[a-z-]+)(\[?)=/gm),
+      ];
+      assertGreater(flags.length, 15, command.join(" "));
+      for (const [, short, long, isSwitch] of flags) {
+        for (const flag of [long!, ...short ? [short] : []]) {
+          await checkIsHandled([...command, flag, ...isSwitch ? [] : ["7"]]);
+        }
       }
     }
-  }
-});
+  },
+);
 
 Deno.test("each habit takes effect, and each command that an answer names exists", async () => {
   for (const habit of HABITS) {

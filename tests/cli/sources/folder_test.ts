@@ -37,8 +37,9 @@ function volume() {
 }
 
 for (const deletesOld of [false, true]) {
-  unlessWindows("links").test(
+  Deno.test(
     `a volume is read in one version, if the old one is ${deletesOld ? "gone" : "left"}`,
+    unlessWindows("links"),
     () => {
       using folder = volume();
       const update = () => {
@@ -51,7 +52,7 @@ for (const deletesOld of [false, true]) {
   );
 }
 
-unlessWindows("links").test("a folder behind a link is read in one version", () => {
+Deno.test("a folder behind a link is read in one version", unlessWindows("links"), () => {
   using folder = folderOf({ ...OLD, ...NEW });
   const link = `${folder.path}/current`;
   Deno.symlinkSync("..1", link);
@@ -59,7 +60,7 @@ unlessWindows("links").test("a folder behind a link is read in one version", () 
   assertEquals(textsOf(read), { "a": "2", "b/c": "2", "new": "2" });
 });
 
-unlessWindows("links").test("a volume that never rests is refused", () => {
+Deno.test("a volume that never rests is refused", unlessWindows("links"), () => {
   using folder = volume();
   let version = 1;
   const update = (name: string) => {

@@ -242,7 +242,7 @@ Deno.test("text is decoded by its byte-order mark, and never by a guess", async 
   await refuses(latin, 2, "Byte 14 (0xEB) is not UTF-8");
 });
 
-heavy.test("a value of a megabyte is read in every format", async () => {
+Deno.test("a value of a megabyte is read in every format", heavy, async () => {
   const large = 'a\\"'.repeat(300_000);
   const value = JSON.stringify(large);
   const texts: readonly (readonly [string, Format])[] = [

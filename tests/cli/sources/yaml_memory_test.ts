@@ -9,7 +9,7 @@ const ADVICE = "too much memory to read: split it, or convert it to JSON";
 /** A thousandth of the real budget, for a thousandth of the text. */
 const smallBudget = () => new MemoryBudget(1_120_000);
 
-heavy.test("YAML that would take too much memory is refused before it is parsed", () => {
+Deno.test("YAML that would take too much memory is refused before it is parsed", heavy, () => {
   // The parser would refuse it for its depth.
   assertThrows(() => readYaml(`a: ${"[".repeat(900_000)}`), TooComplex, ADVICE);
 });

@@ -41,7 +41,7 @@ Deno.test("a conflict is a fault even if it parses as one text", () => {
   assertEquals(syntaxFaultOf("<<<<<<< HEAD\r\na\r\n=======\r\nb\r\n>>>>>>> main\r\n")?.line, 1);
 });
 
-heavy.test("YAML that is too complex to check has no fault", () => {
+Deno.test("YAML that is too complex to check has no fault", heavy, () => {
   const texts = ["[".repeat(900_000), "[".repeat(20_000), `${"- ".repeat(20_000)}1\n]`];
   for (const text of texts) assertEquals(syntaxFaultOf(text), null);
 });

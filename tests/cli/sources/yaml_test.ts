@@ -36,36 +36,40 @@ Deno.test("YAML keeps the digits of numbers, and the text of names and words", (
   for (const [text, pairs] of Object.entries(cases)) assertEquals(read(text), pairs);
 });
 
-heavy.test("YAML that JSON would change is refused with its line, and without its value", () => {
-  const levels = Array.from(
-    { length: 30 },
-    (_, at) => `k${at + 1}: &a${at + 1} [*a${at}, *a${at}]`,
-  );
-  const cases = {
-    "b: 01234": "quotes",
-    "b: [0x1F]": "quotes",
-    "b: +49301234": "quotes",
-    "b: 123e4567": "quotes",
-    "b: .inf": "quotes",
-    "b: !secret hunter2": "tag",
-    "b: !!binary aHVudGVyMg==": "tag",
-    'b: "hunter2\\q"': "escape",
-    "b: *hunter2": "alias",
-    "b: &b [*b]": "alias",
-    "b: {{ name }}": "template",
-    "a: 2": "twice",
-    "---\nb: 1": "several",
-    "\tb: 1": "Invalid YAML",
-  };
-  for (const [line, says] of Object.entries(cases)) {
-    const error = assertThrows(() => read(`a: 1\n${line}`), BadLine, says);
-    assertEquals([error.line, error.message.includes("hunter2")], [2, false], line);
-  }
-  assertThrows(() => read("%YAML 1.1\n---\na: no"), BadLine, "quotes");
-  assertThrows(() => read("- a"), BadLine, "one mapping");
-  assertThrows(() => read(["k0: &a0 x", ...levels].join("\n")), BadLine, "expand");
-  assertThrows(() => read(`a: ${"[".repeat(50_000)}${"]".repeat(50_000)}`), BadLine);
-});
+Deno.test(
+  "YAML that JSON would change is refused with its line, and without its value",
+  heavy,
+  () => {
+    const levels = Array.from(
+      { length: 30 },
+      (_, at) => `k${at + 1}: &a${at + 1} [*a${at}, *a${at}]`,
+    );
+    const cases = {
+      "b: 01234": "quotes",
+      "b: [0x1F]": "quotes",
+      "b: +49301234": "quotes",
+      "b: 123e4567": "quotes",
+      "b: .inf": "quotes",
+      "b: !secret hunter2": "tag",
+      "b: !!binary aHVudGVyMg==": "tag",
+      'b: "hunter2\\q"': "escape",
+      "b: *hunter2": "alias",
+      "b: &b [*b]": "alias",
+      "b: {{ name }}": "template",
+      "a: 2": "twice",
+      "---\nb: 1": "several",
+      "\tb: 1": "Invalid YAML",
+    };
+    for (const [line, says] of Object.entries(cases)) {
+      const error = assertThrows(() => read(`a: 1\n${line}`), BadLine, says);
+      assertEquals([error.line, error.message.includes("hunter2")], [2, false], line);
+    }
+    assertThrows(() => read("%YAML 1.1\n---\na: no"), BadLine, "quotes");
+    assertThrows(() => read("- a"), BadLine, "one mapping");
+    assertThrows(() => read(["k0: &a0 x", ...levels].join("\n")), BadLine, "expand");
+    assertThrows(() => read(`a: ${"[".repeat(50_000)}${"]".repeat(50_000)}`), BadLine);
+  },
+);
 
 Deno.test("a file's name chooses YAML only if no other format is detected", () =>
   withNode(async ({ kv, command }) => {
@@ -79,7 +83,7 @@ Deno.test("a file's name chooses YAML only if no other format is detected", () =
     assertEquals(values, [1, "3", "four", { port: 5432 }]);
   }));
 
-heavy.test("the parser of YAML needs no variable, and prints nothing for one", async () => {
+Deno.test("the parser of YAML needs no variable, and prints nothing for one", heavy, async () => {
   using files = new TemporaryDirectory();
   const line = [
     MAIN,

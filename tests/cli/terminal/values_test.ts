@@ -49,7 +49,7 @@ Deno.test("a dump fits a narrow terminal", () => {
   assertEquals(hexdump(POD, 60)[1], "00000008  12 03 50 6f 64 ff 1b 5b  |..Pod..[|");
 });
 
-needs("hexdump").test("a dump is that of hexdump -C", async () => {
+Deno.test("[system] a dump is that of hexdump -C", needs("hexdump"), async () => {
   using files = new TemporaryDirectory();
   const all = Uint8Array.from({ length: 256 }, (_, byte) => byte);
   for (const bytes of [POD, all, all.subarray(0, 8), new Uint8Array(100), new Uint8Array(64)]) {

@@ -148,7 +148,7 @@ Deno.test("a resumed rollback writes the rest, and keeps what others did since",
   assertEquals(await kv.count({ prefix: "k/" }), 1_101);
 });
 
-heavy.test("entries at the limits are restored, and larger ones are listed", async () => {
+Deno.test("entries at the limits are restored, and larger ones are listed", heavy, async () => {
   await using kv = await RaftKV.open();
   const { keyBytesMax, valueBytesMax } = LIMITS;
   const bytes = (size: number) => new RawValue(`"${new Uint8Array(size).toBase64()}"`, "base64");
@@ -173,7 +173,7 @@ Deno.test("the keys of etcd's locks are known by their lease", () => {
   assert(!isClaimKey("services/1b", "26") && !isClaimKey("/jobs/lock/1a", undefined));
 });
 
-heavy.test("a prefix goes in one transaction if it fits, and else in batches", async () => {
+Deno.test("a prefix goes in one transaction if it fits, and else in batches", heavy, async () => {
   await using kv = await RaftKV.open();
   const long = numbered(`long/${"x".repeat(2_000)}`, 600);
   await fill(kv, ["few/a", "few/b", "many", "many0", ...numbered("many/", 4_100), ...long]);

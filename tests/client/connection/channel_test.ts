@@ -176,17 +176,21 @@ for (const proxy of ["refuses", "swallows"] as const) {
   });
 }
 
-heavy.test("clients whose sockets are refused do not all dial again at the same time", async () => {
-  const lastDials = new Set<number>();
-  for (const chance of [0, 0.5, 0.9]) {
-    const network = new FakeNetwork(1);
-    network.set({ proxy: "refuses" });
-    await using kv = network.connect("WebSocket", { random: () => chance });
-    while (network.dials < 5) await network.time.run(kv.get("a"));
-    lastDials.add(network.routes[0]!.dials.at(-1)!);
-  }
-  assertEquals(lastDials.size, 3);
-});
+Deno.test(
+  "clients whose sockets are refused do not all dial again at the same time",
+  heavy,
+  async () => {
+    const lastDials = new Set<number>();
+    for (const chance of [0, 0.5, 0.9]) {
+      const network = new FakeNetwork(1);
+      network.set({ proxy: "refuses" });
+      await using kv = network.connect("WebSocket", { random: () => chance });
+      while (network.dials < 5) await network.time.run(kv.get("a"));
+      lastDials.add(network.routes[0]!.dials.at(-1)!);
+    }
+    assertEquals(lastDials.size, 3);
+  },
+);
 
 /** Returns a client of one node, and a switch that makes the lookups of its name wait. */
 async function behindDns() {

@@ -117,7 +117,7 @@ Deno.test("closing a client ends a watch over HTTP that nobody reads", async () 
   assertEquals(signals.map(({ aborted }) => aborted), [true]);
 });
 
-heavy.test("watches beyond the limit of a socket take another", async () => {
+Deno.test("watches beyond the limit of a socket take another", heavy, async () => {
   const network = keepingNetwork();
   await using kv = network.connect("WebSocket");
   const watches = Array.from({ length: 2_001 }, () => kv.watch({ revision: 1, bookmarks: true }));

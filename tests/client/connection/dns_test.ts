@@ -3,8 +3,9 @@ import { TemporaryDirectory } from "../../support/harness/temporary_directory.ts
 import { needs } from "../../support/needs.ts";
 import { bundle } from "../contract/bundle.ts";
 
-needs(NETWORK_NAMESPACES, "node").test(
-  "clients in Deno and Node wait for a slow lookup, and pile up none that are silent",
+Deno.test(
+  "[system] clients in Deno and Node wait for a slow lookup, and pile up none that are silent",
+  needs(NETWORK_NAMESPACES, "node"),
   async () => {
     using directory = new TemporaryDirectory();
     const script = directory.write(

@@ -80,50 +80,65 @@ async function openSite(flags: (site: InProcessCluster) => Record<string, string
 }
 
 const RUNTIMES = [
-  { name: "Deno", tests: heavy, command: deno(), variable: "DENO_CERT" },
-  { name: "Node", tests: needs("node"), command: ["node"], variable: "NODE_EXTRA_CA_CERTS" },
+  { name: "Deno", options: heavy, command: deno(), variable: "DENO_CERT" },
+  { name: "Node", options: needs("node"), command: ["node"], variable: "NODE_EXTRA_CA_CERTS" },
   {
     name: "the newest Node",
-    tests: needs("node-newest"),
+    options: needs("node-newest"),
     command: ["node-newest"],
     variable: "NODE_EXTRA_CA_CERTS",
   },
 ] as const;
 
-for (const { name, tests, command, variable } of RUNTIMES) {
-  tests.test(`in ${name}, one socket with TLS carries all, and lets a script end`, async () => {
-    await using stage = await openSite();
-    const { site, direct, run, tls } = stage;
-    assertEquals([await run(command, { tls }), direct.connections], ["done", 1]);
-    const env = { [variable]: site.path("ca.crt") };
-    assertEquals([await run(command, {}, env), direct.connections], ["done", 1]);
-  });
+for (const { name, options, command, variable } of RUNTIMES) {
+  Deno.test(
+    options.prefix + `in ${name}, one socket with TLS carries all, and lets a script end`,
+    options,
+    async () => {
+      await using stage = await openSite();
+      const { site, direct, run, tls } = stage;
+      assertEquals([await run(command, { tls }), direct.connections], ["done", 1]);
+      const env = { [variable]: site.path("ca.crt") };
+      assertEquals([await run(command, {}, env), direct.connections], ["done", 1]);
+    },
+  );
 
-  tests.test(`in ${name}, a socket refuses a certificate of another CA or name`, async () => {
-    await using stage = await openSite();
-    await using other = new InProcessCluster();
-    await using misnamed = await relayTo(stage.direct.port, "127.0.0.2");
-    const endpoints = [`https://127.0.0.2:${misnamed.port}`];
-    const wrong = [{}, { tls: { ca: other.read("ca.crt") } }, { tls: stage.tls, endpoints }];
-    for (const options of wrong) {
-      assertMatch(await stage.run(command, { ...options, timeoutMs: 1_000 }), /^KvError: Gave up/);
-    }
-  });
+  Deno.test(
+    options.prefix + `in ${name}, a socket refuses a certificate of another CA or name`,
+    options,
+    async () => {
+      await using stage = await openSite();
+      await using other = new InProcessCluster();
+      await using misnamed = await relayTo(stage.direct.port, "127.0.0.2");
+      const endpoints = [`https://127.0.0.2:${misnamed.port}`];
+      const wrong = [{}, { tls: { ca: other.read("ca.crt") } }, { tls: stage.tls, endpoints }];
+      for (const options of wrong) {
+        assertMatch(
+          await stage.run(command, { ...options, timeoutMs: 1_000 }),
+          /^KvError: Gave up/,
+        );
+      }
+    },
+  );
 
-  tests.test(`in ${name}, a socket shows the client's certificate`, async () => {
-    await using stage = await openSite((site) => site.closed);
-    const { site, direct, run, tls } = stage;
-    const root = site.connect({ url: `https://localhost:${direct.port}` }, {
-      tls,
-      token: site.root,
-    });
-    await root.auth.putRole("writer", { read: [""], write: [""] });
-    await root.auth.bindCertificate("client", { roles: ["writer"] });
-    assertMatch(await run(command, { tls }), /^KvError/);
-    assertEquals(await run(command, { tls: site.certificates("client") }), "done");
-    // Deno first tries a connection that it can call off.
-    assertEquals(direct.connections, name === "Deno" ? 2 : 1);
-  });
+  Deno.test(
+    options.prefix + `in ${name}, a socket shows the client's certificate`,
+    options,
+    async () => {
+      await using stage = await openSite((site) => site.closed);
+      const { site, direct, run, tls } = stage;
+      const root = site.connect({ url: `https://localhost:${direct.port}` }, {
+        tls,
+        token: site.root,
+      });
+      await root.auth.putRole("writer", { read: [""], write: [""] });
+      await root.auth.bindCertificate("client", { roles: ["writer"] });
+      assertMatch(await run(command, { tls }), /^KvError/);
+      assertEquals(await run(command, { tls: site.certificates("client") }), "done");
+      // Deno first tries a connection that it can call off.
+      assertEquals(direct.connections, name === "Deno" ? 2 : 1);
+    },
+  );
 }
 
 /** Scripts that replace the global class by one that throws. */
@@ -132,8 +147,8 @@ const MOCKS = [
   `globalThis.WebSocket = class extends EventTarget { constructor() { throw "mocked"; } }`,
 ];
 
-for (const { name, tests, command } of [RUNTIMES[0], RUNTIMES[2]]) {
-  tests.test(`in ${name}, a mock of WebSocket gets the dial`, async () => {
+for (const { name, options, command } of [RUNTIMES[0], RUNTIMES[2]]) {
+  Deno.test(options.prefix + `in ${name}, a mock of WebSocket gets the dial`, options, async () => {
     await using stage = await openSite();
     for (const setUp of MOCKS) {
       assertEquals([await stage.run(command, { setUp, timeoutMs }), stage.direct.connections], [
@@ -144,11 +159,14 @@ for (const { name, tests, command } of [RUNTIMES[0], RUNTIMES[2]]) {
   });
 }
 
-for (const { name, tests, command } of RUNTIMES.slice(1)) {
-  tests.test(`in ${name}, an interceptor of undici gets the requests`, async () => {
-    await using stage = await openSite();
-    // Node installs its dispatcher when it loads the classes of fetch.
-    const setUp = `new Response();
+for (const { name, options, command } of RUNTIMES.slice(1)) {
+  Deno.test(
+    options.prefix + `in ${name}, an interceptor of undici gets the requests`,
+    options,
+    async () => {
+      await using stage = await openSite();
+      // Node installs its dispatcher when it loads the classes of fetch.
+      const setUp = `new Response();
       for (const version of [1, 2]) {
         const key = Symbol.for("undici.globalDispatcher." + version);
         globalThis[key] &&= globalThis[key].compose(() => (request, handler) => {
@@ -156,42 +174,47 @@ for (const { name, tests, command } of RUNTIMES.slice(1)) {
           process.exit();
         });
       }`;
-    const env = { NODE_EXTRA_CA_CERTS: stage.site.path("ca.crt") };
-    const printed = await stage.run(command, { setUp, timeoutMs }, env);
-    assertEquals([printed, stage.direct.connections], ["intercepted", 0]);
-  });
+      const env = { NODE_EXTRA_CA_CERTS: stage.site.path("ca.crt") };
+      const printed = await stage.run(command, { setUp, timeoutMs }, env);
+      assertEquals([printed, stage.direct.connections], ["intercepted", 0]);
+    },
+  );
 }
 
-heavy.test("in the scope of a page, an idle socket stays open until its own timer ends it", async () => {
-  await using site = new InProcessCluster();
-  const { url } = await site.start({ data: ":memory:" });
-  const sockets: WebSocket[] = [];
-  const kept = Promise.withResolvers<() => void>();
-  const scope = { fetch, run: (_: ConnectOptions) => Promise.resolve() };
-  const globals = {
-    globalThis: scope,
-    console: { log: (outcome: string) => assertEquals(outcome, "done") },
-    WebSocket: class extends WebSocket {
-      readonly number = sockets.push(this);
-    },
-    setTimeout(ring: () => void, delayMs: number) {
-      if (delayMs === KEEP_MS - IDLE_MS) kept.resolve(ring);
-      return delayMs <= IDLE_MS ? setTimeout(ring, delayMs) : { unref() {} };
-    },
-  };
-  const script = await bundle(new URL("./sockets_program.ts", import.meta.url));
-  new Function(...Object.keys(globals), script)(...Object.values(globals));
-  await scope.run({ endpoints: [url], timeoutMs });
-  const socket = sockets.at(-1)!;
-  const closed = once(socket, "close");
-  const ring = await Promise.race([kept.promise, closed.then(() => null)]);
-  assertEquals(socket.readyState, WebSocket.OPEN);
-  ring!();
-  assertEquals(socket.readyState, WebSocket.CLOSING);
-  await closed;
-});
+Deno.test(
+  "in the scope of a page, an idle socket stays open until its own timer ends it",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const { url } = await site.start({ data: ":memory:" });
+    const sockets: WebSocket[] = [];
+    const kept = Promise.withResolvers<() => void>();
+    const scope = { fetch, run: (_: ConnectOptions) => Promise.resolve() };
+    const globals = {
+      globalThis: scope,
+      console: { log: (outcome: string) => assertEquals(outcome, "done") },
+      WebSocket: class extends WebSocket {
+        readonly number = sockets.push(this);
+      },
+      setTimeout(ring: () => void, delayMs: number) {
+        if (delayMs === KEEP_MS - IDLE_MS) kept.resolve(ring);
+        return delayMs <= IDLE_MS ? setTimeout(ring, delayMs) : { unref() {} };
+      },
+    };
+    const script = await bundle(new URL("./sockets_program.ts", import.meta.url));
+    new Function(...Object.keys(globals), script)(...Object.values(globals));
+    await scope.run({ endpoints: [url], timeoutMs });
+    const socket = sockets.at(-1)!;
+    const closed = once(socket, "close");
+    const ring = await Promise.race([kept.promise, closed.then(() => null)]);
+    assertEquals(socket.readyState, WebSocket.OPEN);
+    ring!();
+    assertEquals(socket.readyState, WebSocket.CLOSING);
+    await closed;
+  },
+);
 
-needs("node").test("in Node, a polyfill of WebSocket is no mock", async () => {
+Deno.test("[system] in Node, a polyfill of WebSocket is no mock", needs("node"), async () => {
   await using stage = await openSite();
   const env = { NODE_EXTRA_CA_CERTS: stage.site.path("ca.crt") };
   const polyfill = `class { constructor() { throw "used"; } ping() {} }`;
@@ -204,17 +227,21 @@ needs("node").test("in Node, a polyfill of WebSocket is no mock", async () => {
   }
 });
 
-needs("node").test("a runtime that calls itself Bun uses its class only without TLS", async () => {
-  await using stage = await openSite();
-  const env = { NODE_EXTRA_CA_CERTS: stage.site.path("ca.crt") };
-  const setUp = `globalThis.Bun = {}; ${MOCKS[1]};
+Deno.test(
+  "[system] a runtime that calls itself Bun uses its class only without TLS",
+  needs("node"),
+  async () => {
+    await using stage = await openSite();
+    const env = { NODE_EXTRA_CA_CERTS: stage.site.path("ca.crt") };
+    const setUp = `globalThis.Bun = {}; ${MOCKS[1]};
     Object.defineProperty(globalThis, "navigator", { value: { userAgent: "Bun/1.3" } })`;
-  assertEquals(await stage.run(["node"], { setUp }, env), "done");
-  const endpoints = [`http://localhost:${stage.direct.port}`];
-  assertEquals(await stage.run(["node"], { setUp, endpoints, timeoutMs }, env), "mocked");
-});
+    assertEquals(await stage.run(["node"], { setUp }, env), "done");
+    const endpoints = [`http://localhost:${stage.direct.port}`];
+    assertEquals(await stage.run(["node"], { setUp, endpoints, timeoutMs }, env), "mocked");
+  },
+);
 
-slow.test("in Deno, sockets follow the variables of a proxy", async () => {
+Deno.test("[system] in Deno, sockets follow the variables of a proxy", slow, async () => {
   await using stage = await openSite();
   const { direct, proxy, run, tls } = stage;
   const env = { HTTPS_PROXY: `http://127.0.0.1:${proxy.port}` };
@@ -244,20 +271,24 @@ slow.test("in Deno, sockets follow the variables of a proxy", async () => {
   );
 });
 
-needs("node-newest").test("in Node, sockets follow the variables of a proxy", async () => {
-  await using stage = await openSite();
-  const { site, direct, proxy, run } = stage;
-  const env = {
-    HTTPS_PROXY: `http://127.0.0.1:${proxy.port}`,
-    https_proxy: `http://127.0.0.1:${proxy.port}`,
-    NODE_USE_ENV_PROXY: "1",
-    NODE_EXTRA_CA_CERTS: site.path("ca.crt"),
-  };
-  assertEquals([await run(["node-newest"], { timeoutMs }, env), direct.connections], ["done", 0]);
-  assert(proxy.tunnels > 0);
-});
+Deno.test(
+  "[system] in Node, sockets follow the variables of a proxy",
+  needs("node-newest"),
+  async () => {
+    await using stage = await openSite();
+    const { site, direct, proxy, run } = stage;
+    const env = {
+      HTTPS_PROXY: `http://127.0.0.1:${proxy.port}`,
+      https_proxy: `http://127.0.0.1:${proxy.port}`,
+      NODE_USE_ENV_PROXY: "1",
+      NODE_EXTRA_CA_CERTS: site.path("ca.crt"),
+    };
+    assertEquals([await run(["node-newest"], { timeoutMs }, env), direct.connections], ["done", 0]);
+    assert(proxy.tunnels > 0);
+  },
+);
 
-heavy.test("in Deno, a request to a host without permission fails at once", async () => {
+Deno.test("in Deno, a request to a host without permission fails at once", heavy, async () => {
   await using stage = await openSite();
   const command = deno().with(-1, "--allow-net=127.0.0.9") as unknown as Command;
   assertMatch(await stage.run(command, { tls: stage.tls }), /^NotCapable/);
@@ -274,7 +305,7 @@ async function evaluate(script: string): Promise<string> {
   return program.stdout.trim();
 }
 
-needs(LINUX).test("in Deno, a socket has TCP_NODELAY", async () => {
+Deno.test("[system] in Deno, a socket has TCP_NODELAY", needs(LINUX), async () => {
   await using site = new InProcessCluster();
   const { url } = await site.start({ data: ":memory:" });
   const printed = await evaluate(`
@@ -292,8 +323,11 @@ needs(LINUX).test("in Deno, a socket has TCP_NODELAY", async () => {
   assertEquals(printed, "1");
 });
 
-needs(LINUX).test("in Deno, the dials of a frozen node with TLS do not pile up", async () => {
-  const printed = await evaluate(`
+Deno.test(
+  "[system] in Deno, the dials of a frozen node with TLS do not pile up",
+  needs(LINUX),
+  async () => {
+    const printed = await evaluate(`
     const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
     const countOpen = () => [...Deno.readDirSync("/proc/self/fd")].length;
     const before = countOpen();
@@ -304,12 +338,16 @@ needs(LINUX).test("in Deno, the dials of a frozen node with TLS do not pile up",
       await new Promise((resolve) => setImmediate(resolve));
     }
     console.log(countOpen() - before - 50);`);
-  assertLess(Number(printed), 10);
-});
+    assertLess(Number(printed), 10);
+  },
+);
 
-heavy.test("clients that are used once and never closed keep few sockets, and the others theirs", async () => {
-  const idle = import.meta.resolve("../../../client/runtime/idle_sockets.ts");
-  const printed = await evaluate(`
+Deno.test(
+  "clients that are used once and never closed keep few sockets, and the others theirs",
+  heavy,
+  async () => {
+    const idle = import.meta.resolve("../../../client/runtime/idle_sockets.ts");
+    const printed = await evaluate(`
     import { keeper } from "${idle}";
     const closed = [];
     const rest = (keep, name) =>
@@ -320,5 +358,6 @@ heavy.test("clients that are used once and never closed keep few sockets, and th
     // Timers of the same delay ring in their order.
     await new Promise((resolve) => setTimeout(resolve, ${IDLE_MS}));
     console.log(closed.length, closed.at(-1));`);
-  assertEquals(printed, "69 first");
-});
+    assertEquals(printed, "69 first");
+  },
+);

@@ -116,32 +116,36 @@ Deno.test("where no socket comes about, HTTP serves", async () => {
   await kv.close();
 });
 
-heavy.test("a consumer that is slow misses nothing, and costs no more than a bounded queue", async () => {
-  const COUNT = 5_000;
-  let opened = 0;
-  let canceled = 0;
-  const { kv } = clientOf((socket, messages) => {
-    for (const { id, op, revision } of messages) {
-      if (op === "cancel") canceled += 1;
-      if (op !== "watch") continue;
-      opened += 1;
-      const first = Number(revision);
-      socket.say({ id, result: { watch: id, revision: first } });
-      for (let each = first; each < first + COUNT; each++) {
-        const kv = { key: "k", value: each, createRevision: 2, modRevision: each, version: 1 };
-        socket.say({ watch: id, type: "events", revision: each, events: [{ type: "put", kv }] });
+Deno.test(
+  "a consumer that is slow misses nothing, and costs no more than a bounded queue",
+  heavy,
+  async () => {
+    const COUNT = 5_000;
+    let opened = 0;
+    let canceled = 0;
+    const { kv } = clientOf((socket, messages) => {
+      for (const { id, op, revision } of messages) {
+        if (op === "cancel") canceled += 1;
+        if (op !== "watch") continue;
+        opened += 1;
+        const first = Number(revision);
+        socket.say({ id, result: { watch: id, revision: first } });
+        for (let each = first; each < first + COUNT; each++) {
+          const kv = { key: "k", value: each, createRevision: 2, modRevision: each, version: 1 };
+          socket.say({ watch: id, type: "events", revision: each, events: [{ type: "put", kv }] });
+        }
       }
+    });
+    const seen: number[] = [];
+    for await (const event of kv.watch({ prefix: "", revision: 10 }) as AsyncIterable<WatchEvent>) {
+      seen.push(event.revision);
+      if (seen.length === COUNT) break;
     }
-  });
-  const seen: number[] = [];
-  for await (const event of kv.watch({ prefix: "", revision: 10 }) as AsyncIterable<WatchEvent>) {
-    seen.push(event.revision);
-    if (seen.length === COUNT) break;
-  }
-  assertEquals(seen, Array.from({ length: COUNT }, (_, at) => 10 + at));
-  assert(opened > 1 && canceled >= opened - 1, `${opened} opened, ${canceled} canceled`);
-  await kv.close();
-});
+    assertEquals(seen, Array.from({ length: COUNT }, (_, at) => 10 + at));
+    assert(opened > 1 && canceled >= opened - 1, `${opened} opened, ${canceled} canceled`);
+    await kv.close();
+  },
+);
 
 Deno.test("a watch leaves a node that follows no leader any more", async () => {
   const opened: string[] = [];

@@ -80,20 +80,24 @@ const TRUSTING_PROGRAM = `
   await new Response(Deno.stdin.readable).text();
   console.log((await until("a response", () => kv.get("a", { timeoutMs: 1_000 }))).value);`;
 
-heavy.test("a client with the runtime's CAs replaces a connection that has become silent", async () => {
-  await using site = new InProcessCluster();
-  using firewall = new Firewall(await site.start({ ...site.tls, data: ":memory:" }));
-  const written = Promise.withResolvers<string>();
-  await using program = new Program(Deno.execPath(), ["eval", TRUSTING_PROGRAM, firewall.url], {
-    env: { DENO_CERT: site.path("ca.crt"), NO_PROXY: "*", no_proxy: "*" },
-    onLine: written.resolve,
-  });
-  assertEquals(await Promise.race([written.promise, program.ended]), "written", program.stderr);
-  firewall.forget();
-  await program.input("go on");
-  await program.ended;
-  assertEquals(program.stdout, "written\n1\n", program.stderr);
-});
+Deno.test(
+  "a client with the runtime's CAs replaces a connection that has become silent",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    using firewall = new Firewall(await site.start({ ...site.tls, data: ":memory:" }));
+    const written = Promise.withResolvers<string>();
+    await using program = new Program(Deno.execPath(), ["eval", TRUSTING_PROGRAM, firewall.url], {
+      env: { DENO_CERT: site.path("ca.crt"), NO_PROXY: "*", no_proxy: "*" },
+      onLine: written.resolve,
+    });
+    assertEquals(await Promise.race([written.promise, program.ended]), "written", program.stderr);
+    firewall.forget();
+    await program.input("go on");
+    await program.ended;
+    assertEquals(program.stdout, "written\n1\n", program.stderr);
+  },
+);
 
 Deno.test("watches that nobody reads block no other watch of their client", async () => {
   await using site = new InProcessCluster();

@@ -67,23 +67,27 @@ function runInNode(program: string): Promise<void> {
   });
 }
 
-slow.test(
-  "the contract holds in Deno, at a cluster whose leader dies",
+Deno.test(
+  "[system] the contract holds in Deno, at a cluster whose leader dies",
+  slow,
   () => withDyingLeader((options, { reportUrl }) => runEverywhere(options, reportUrl)),
 );
 
-needs(NODE_20).test(
-  "the contract holds in Node 20, at a cluster whose leader dies",
+Deno.test(
+  "[system] the contract holds in Node 20, at a cluster whose leader dies",
+  needs(NODE_20),
   () => runInNode("node"),
 );
 
-needs("node-newest").test(
-  "the contract holds in the newest Node, at a cluster whose leader dies",
+Deno.test(
+  "[system] the contract holds in the newest Node, at a cluster whose leader dies",
+  needs("node-newest"),
   () => runInNode("node-newest"),
 );
 
-needs("chromium").test(
-  "the contract holds in a browser, at a cluster whose leader dies",
+Deno.test(
+  "[system] the contract holds in a browser, at a cluster whose leader dies",
+  needs("chromium"),
   () =>
     withDyingLeader(async ({ client: { tls: _, ...client }, vacantUrl }, results) => {
       results.serve(await bundle(EVERYWHERE), callOf({ client, vacantUrl }, results));

@@ -133,22 +133,26 @@ async function leaveFailingNode(front: Front): Promise<void> {
 }
 
 for (const [name, proxy] of Object.entries(PROXIES)) {
-  needs(proxy.program).test(`the contract holds behind ${name}, with a node cut off`, async (t) => {
-    await using owned = new AsyncDisposableStack();
-    const front = await startFront(owned, { proxy });
-    const hasMoved = await t.step(
-      "a client leaves that node with its writes, its watch, its mirror and its registration",
-      () => leaveFailingNode(front),
-    );
-    // Otherwise each case might wait until its time is over.
-    if (!hasMoved) return;
-    await t.step("all cases pass", async () => {
-      assertEquals(await Array.fromAsync(runCases(front)), ALL_PASSED);
-    });
-  });
+  Deno.test(
+    `[system] the contract holds behind ${name}, with a node cut off`,
+    needs(proxy.program),
+    async (t) => {
+      await using owned = new AsyncDisposableStack();
+      const front = await startFront(owned, { proxy });
+      const hasMoved = await t.step(
+        "a client leaves that node with its writes, its watch, its mirror and its registration",
+        () => leaveFailingNode(front),
+      );
+      // Otherwise each case might wait until its time is over.
+      if (!hasMoved) return;
+      await t.step("all cases pass", async () => {
+        assertEquals(await Array.fromAsync(runCases(front)), ALL_PASSED);
+      });
+    },
+  );
 }
 
-needs("haproxy").test("a client leaves a frozen node behind HAProxy", async () => {
+Deno.test("[system] a client leaves a frozen node behind HAProxy", needs("haproxy"), async () => {
   await using owned = new AsyncDisposableStack();
   await leaveFailingNode(await startFront(owned, { proxy: PROXIES.HAProxy!, freezes: true }));
 });

@@ -4,17 +4,21 @@ import { assertGreater, assertLess } from "@std/assert";
 import { heavy } from "../../support/heavy.ts";
 import { FakeLink } from "./fake_link.ts";
 
-heavy.test("a caller's burst succeeds while its first calls wait behind other callers", async () => {
-  await using link = new FakeLink();
-  link.delayMs = 900;
-  const read = (count: number, caller: object) =>
-    Array.from({ length: count }, () => link.read(10, { caller }));
-  const others = Array.from({ length: 13 }, () => read(64, {})).flat();
-  const [timesMs] = await link.network.time.run(
-    Promise.all([Promise.all(read(100, {})), Promise.all(others)]),
-  );
-  assertGreater(Math.min(...timesMs), 10_000, "all of them waited for longer than their timeout");
-});
+Deno.test(
+  "a caller's burst succeeds while its first calls wait behind other callers",
+  heavy,
+  async () => {
+    await using link = new FakeLink();
+    link.delayMs = 900;
+    const read = (count: number, caller: object) =>
+      Array.from({ length: count }, () => link.read(10, { caller }));
+    const others = Array.from({ length: 13 }, () => read(64, {})).flat();
+    const [timesMs] = await link.network.time.run(
+      Promise.all([Promise.all(read(100, {})), Promise.all(others)]),
+    );
+    assertGreater(Math.min(...timesMs), 10_000, "all of them waited for longer than their timeout");
+  },
+);
 
 Deno.test("in an outage, a caller's burst fails within one timeout", async () => {
   await using link = new FakeLink();

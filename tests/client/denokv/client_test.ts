@@ -14,12 +14,13 @@ import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { contentOf, fillWithSamples } from "./samples.ts";
 import { heavy } from "../../support/heavy.ts";
 import { type TransportTest, variantsOf } from "./transports.ts";
+import { quick } from "../../support/test_options.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 
 /** Registers a test without and with the WebSocket. */
-function onBothTransports(name: string, body: TransportTest, { test }: typeof heavy = Deno): void {
-  for (const variant of variantsOf(name, body)) test(...variant);
+function onBothTransports(name: string, body: TransportTest, options = quick): void {
+  for (const [title, run] of variantsOf(name, body)) Deno.test(title, options, run);
 }
 
 onBothTransports(

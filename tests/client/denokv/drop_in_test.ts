@@ -77,38 +77,42 @@ const WORKER = `
   const kv = await Deno.openKv?.();
   postMessage(\`\${(await kv?.get(["from"]))?.value} \${typeof kv?.queueStats}\`);`;
 
-slow.test("with the preload, a program and its workers open the database of the cluster", async () => {
-  using directory = new TemporaryDirectory();
-  const preload = import.meta.resolve("@raftkv/denokv/preload");
-  // The checkout's own configuration turns Deno KV on.
-  directory.write("deno.json", JSON.stringify({ links: [CHECKOUT] }));
-  directory.write("app.ts", APP);
-  directory.write("plain.ts", WORKER);
-  directory.write("importing.ts", `import "${preload}";${WORKER}`);
-  await using store = await RaftKV.openKv({ ...PATIENT, listen: "127.0.0.1:0", database: "app" });
-  const run = async (flags: readonly string[], endpoints: string) => {
-    const args = ["run", "-Aq", "--preload", preload, ...flags, "app.ts"];
-    const env = {
-      RAFTKV_ENDPOINTS: endpoints,
-      RAFTKV_DATABASE: "app",
-      DENO_KV_ACCESS_TOKEN: "any",
+Deno.test(
+  "[system] with the preload, a program and its workers open the database of the cluster",
+  slow,
+  async () => {
+    using directory = new TemporaryDirectory();
+    const preload = import.meta.resolve("@raftkv/denokv/preload");
+    // The checkout's own configuration turns Deno KV on.
+    directory.write("deno.json", JSON.stringify({ links: [CHECKOUT] }));
+    directory.write("app.ts", APP);
+    directory.write("plain.ts", WORKER);
+    directory.write("importing.ts", `import "${preload}";${WORKER}`);
+    await using store = await RaftKV.openKv({ ...PATIENT, listen: "127.0.0.1:0", database: "app" });
+    const run = async (flags: readonly string[], endpoints: string) => {
+      const args = ["run", "-Aq", "--preload", preload, ...flags, "app.ts"];
+      const env = {
+        RAFTKV_ENDPOINTS: endpoints,
+        RAFTKV_DATABASE: "app",
+        DENO_KV_ACCESS_TOKEN: "any",
+      };
+      const options = { cwd: directory.path, env };
+      await using program = new Program(
+        Deno.execPath(),
+        [...args, "./plain.ts", "./importing.ts"],
+        options,
+      );
+      await program.ended;
+      return program.stdout + program.stderr;
     };
-    const options = { cwd: directory.path, env };
-    await using program = new Program(
-      Deno.execPath(),
-      [...args, "./plain.ts", "./importing.ts"],
-      options,
-    );
-    await program.ended;
-    return program.stdout + program.stderr;
-  };
-  for (const [flags, plain] of [[["--unstable-kv"], "main"], [[], "undefined"]] as const) {
-    const expected = `true true\ntrue\n${plain} undefined\nmain function\njob\n`;
-    assertEquals(await run(flags, store.node.url), expected);
-  }
-  assertEquals((await store.get(["runs"])).value, new Deno.KvU64(2n));
-  assertStringIncludes(await run([], ""), "Set RAFTKV_ENDPOINTS");
-});
+    for (const [flags, plain] of [[["--unstable-kv"], "main"], [[], "undefined"]] as const) {
+      const expected = `true true\ntrue\n${plain} undefined\nmain function\njob\n`;
+      assertEquals(await run(flags, store.node.url), expected);
+    }
+    assertEquals((await store.get(["runs"])).value, new Deno.KvU64(2n));
+    assertStringIncludes(await run([], ""), "Set RAFTKV_ENDPOINTS");
+  },
+);
 
 const ROTATING_APP = `
   const kv = await Deno.openKv();
@@ -118,29 +122,41 @@ const ROTATING_APP = `
   console.log(first, await write());
   kv.close();`;
 
-slow.test("the preload follows a token file, unless it has a token or may not look for the file", async () => {
-  await using site = new InProcessCluster();
-  const { node, token } = await site.withTenant();
-  site.files.write("app.ts", ROTATING_APP);
-  const run = async (flags: readonly string[], variables = {}) => {
-    const file = site.files.write("app.token", `${token}\n`);
-    // Another test in this process may have set a token.
-    const env = {
-      RAFTKV_ENDPOINTS: node.url,
-      RAFTKV_TOKEN_FILE: file,
-      DENO_KV_ACCESS_TOKEN: "",
-      ...variables,
+Deno.test(
+  "[system] the preload follows a token file, unless it has a token or may not look for the file",
+  slow,
+  async () => {
+    await using site = new InProcessCluster();
+    const { node, token } = await site.withTenant();
+    site.files.write("app.ts", ROTATING_APP);
+    const run = async (flags: readonly string[], variables = {}) => {
+      const file = site.files.write("app.token", `${token}\n`);
+      // Another test in this process may have set a token.
+      const env = {
+        RAFTKV_ENDPOINTS: node.url,
+        RAFTKV_TOKEN_FILE: file,
+        DENO_KV_ACCESS_TOKEN: "",
+        ...variables,
+      };
+      const preload = import.meta.resolve("@raftkv/denokv/preload");
+      const args = [
+        "run",
+        "-qRWNES",
+        ...flags,
+        "-c",
+        `${CHECKOUT}/deno.json`,
+        "--preload",
+        preload,
+      ];
+      await using program = new Program(Deno.execPath(), [...args, "app.ts"], {
+        cwd: site.files.path,
+        env,
+      });
+      await program.ended;
+      return program.stdout + program.stderr;
     };
-    const preload = import.meta.resolve("@raftkv/denokv/preload");
-    const args = ["run", "-qRWNES", ...flags, "-c", `${CHECKOUT}/deno.json`, "--preload", preload];
-    await using program = new Program(Deno.execPath(), [...args, "app.ts"], {
-      cwd: site.files.path,
-      env,
-    });
-    await program.ended;
-    return program.stdout + program.stderr;
-  };
-  assertEquals(await run([]), "permission_denied ok\n");
-  assertEquals(await run([], { DENO_KV_ACCESS_TOKEN: site.root }), "ok ok\n");
-  assertEquals(await run(["--deny-env=RAFTKV_TOKEN_FILE"]), "unauthenticated unauthenticated\n");
-});
+    assertEquals(await run([]), "permission_denied ok\n");
+    assertEquals(await run([], { DENO_KV_ACCESS_TOKEN: site.root }), "ok ok\n");
+    assertEquals(await run(["--deny-env=RAFTKV_TOKEN_FILE"]), "unauthenticated unauthenticated\n");
+  },
+);

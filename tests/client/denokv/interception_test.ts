@@ -14,31 +14,35 @@ const NO_PROXIES = Object.fromEntries(
 const PROXY = { HTTPS_PROXY: "http://proxy.invalid" };
 const DENO = [Deno.execPath(), "run", "--quiet", "--no-config", "--no-prompt"];
 
-needs("node", "node-newest").test("each runtime tells where Deno KV must keep HTTP", async () => {
-  using directory = new TemporaryDirectory();
-  const choice = new URL("../../../client/runtime/choice.ts", import.meta.url);
-  directory.write("choice.mjs", await bundle(choice));
-  const keptBy = async ([runtime, ...args]: readonly string[], { env = {}, setUp = "" } = {}) => {
-    const script = `import { interceptionOf } from "./choice.mjs";
+Deno.test(
+  "[system] each runtime tells where Deno KV must keep HTTP",
+  needs("node", "node-newest"),
+  async () => {
+    using directory = new TemporaryDirectory();
+    const choice = new URL("../../../client/runtime/choice.ts", import.meta.url);
+    directory.write("choice.mjs", await bundle(choice));
+    const keptBy = async ([runtime, ...args]: readonly string[], { env = {}, setUp = "" } = {}) => {
+      const script = `import { interceptionOf } from "./choice.mjs";
       const needsFetch = interceptionOf(undefined);
       ${setUp};
       console.log(JSON.stringify(${JSON.stringify(ENDPOINTS)}.filter(needsFetch)));`;
-    await using program = new Program(runtime!, [...args, directory.write("main.mjs", script)], {
-      env: { ...NO_PROXIES, DENO_NO_UPDATE_CHECK: "1", ...env },
-    });
-    assertEquals((await program.ended).code, 0, program.stderr);
-    return JSON.parse(program.stdout);
-  };
-  const denoWithEnv = [...DENO, "--allow-env"];
-  for (const command of [denoWithEnv, ["node"], ["node-newest"]]) {
-    assertEquals(await keptBy(command), []);
-    assertEquals(await keptBy(command, { setUp: "globalThis.fetch = () => {}" }), ENDPOINTS);
-    const api = 'globalThis[Symbol.for("opentelemetry.js.api.1")]';
-    assertEquals(await keptBy(command, { setUp: `${api} = { trace: {} }` }), ENDPOINTS);
-    assertEquals(await keptBy(command, { setUp: `${api} = { metrics: {} }` }), []);
-  }
-  assertEquals(await keptBy(DENO), ["https://kv.invalid"]);
-  assertEquals(await keptBy(denoWithEnv, { env: PROXY }), ENDPOINTS.slice(1));
-  assertEquals(await keptBy(denoWithEnv, { env: { ...PROXY, NO_PROXY: "*" } }), []);
-  assertEquals(await keptBy(["node-newest", "--use-env-proxy"], { env: PROXY }), ENDPOINTS);
-});
+      await using program = new Program(runtime!, [...args, directory.write("main.mjs", script)], {
+        env: { ...NO_PROXIES, DENO_NO_UPDATE_CHECK: "1", ...env },
+      });
+      assertEquals((await program.ended).code, 0, program.stderr);
+      return JSON.parse(program.stdout);
+    };
+    const denoWithEnv = [...DENO, "--allow-env"];
+    for (const command of [denoWithEnv, ["node"], ["node-newest"]]) {
+      assertEquals(await keptBy(command), []);
+      assertEquals(await keptBy(command, { setUp: "globalThis.fetch = () => {}" }), ENDPOINTS);
+      const api = 'globalThis[Symbol.for("opentelemetry.js.api.1")]';
+      assertEquals(await keptBy(command, { setUp: `${api} = { trace: {} }` }), ENDPOINTS);
+      assertEquals(await keptBy(command, { setUp: `${api} = { metrics: {} }` }), []);
+    }
+    assertEquals(await keptBy(DENO), ["https://kv.invalid"]);
+    assertEquals(await keptBy(denoWithEnv, { env: PROXY }), ENDPOINTS.slice(1));
+    assertEquals(await keptBy(denoWithEnv, { env: { ...PROXY, NO_PROXY: "*" } }), []);
+    assertEquals(await keptBy(["node-newest", "--use-env-proxy"], { env: PROXY }), ENDPOINTS);
+  },
+);

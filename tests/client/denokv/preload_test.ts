@@ -43,9 +43,12 @@ async function run(
   return program.stdout.trim();
 }
 
-heavy.test("handles share one socket whether or not they are closed, and the script exits", async () => {
-  await using store = await RaftKV.open(NODE);
-  const script = `
+Deno.test(
+  "handles share one socket whether or not they are closed, and the script exits",
+  heavy,
+  async () => {
+    await using store = await RaftKV.open(NODE);
+    const script = `
     for (let count = 0; count < 20; count++) {
       const kv = await Deno.openKv();
       await kv.set(["k"], count);
@@ -53,12 +56,16 @@ heavy.test("handles share one socket whether or not they are closed, and the scr
     }
     const other = await Deno.openKv("${store.node.url}/deno/other");
     console.log((await other.get(["k"])).value, sockets.length);`;
-  assertEquals(await run(script, store.node), "null 1");
-});
+    assertEquals(await run(script, store.node), "null 1");
+  },
+);
 
-heavy.test("close() finishes its handle's calls, and ends only its watches and listeners", async () => {
-  await using store = await RaftKV.open(NODE);
-  const script = `
+Deno.test(
+  "close() finishes its handle's calls, and ends only its watches and listeners",
+  heavy,
+  async () => {
+    await using store = await RaftKV.open(NODE);
+    const script = `
     const [first, second] = [await Deno.openKv(), await Deno.openKv()];
     const [own, other] = [first, second].map((kv) => kv.watch([["watched"]]).getReader());
     const unread = first.watch([["k"]]);
@@ -74,12 +81,16 @@ heavy.test("close() finishes its handle's calls, and ends only its watches and l
     // This handle keeps the client open, so a watch that outlived its own handle would prevent the exit.
     await Deno.openKv();
     await second.close();`;
-  assertEquals(await run(script, store.node), "ok true BadResource\nchanged job");
-});
+    assertEquals(await run(script, store.node), "ok true BadResource\nchanged job");
+  },
+);
 
-heavy.test("the client closes only after its last handle, and the next handle gets a new one", async () => {
-  await using store = await RaftKV.open(NODE);
-  const script = `
+Deno.test(
+  "the client closes only after its last handle, and the next handle gets a new one",
+  heavy,
+  async () => {
+    await using store = await RaftKV.open(NODE);
+    const script = `
     const closeAndSkipTimers = async (kv) => {
       const real = setTimeout, callbacks = [];
       globalThis.setTimeout = (callback) => (callbacks.push(callback), real(() => {}));
@@ -93,12 +104,16 @@ heavy.test("the client closes only after its last handle, and the next handle ge
     console.log(await write(second), sockets.length);
     await closeAndSkipTimers(second);
     console.log(await write(await Deno.openKv()), sockets.length);`;
-  assertEquals(await run(script, store.node), "ok 1\nok 2");
-});
+    assertEquals(await run(script, store.node), "ok 1\nok 2");
+  },
+);
 
-heavy.test("a handle that is opened under fake timers outlives the timer of the one before it", async () => {
-  await using store = await RaftKV.open(NODE);
-  const script = `
+Deno.test(
+  "a handle that is opened under fake timers outlives the timer of the one before it",
+  heavy,
+  async () => {
+    await using store = await RaftKV.open(NODE);
+    const script = `
     const first = await Deno.openKv(), real = { setTimeout, clearTimeout }, callbacks = [];
     globalThis.setTimeout = (callback) => (callbacks.push(callback), real.setTimeout.call(null, () => {}));
     await first.close();
@@ -107,10 +122,11 @@ heavy.test("a handle that is opened under fake timers outlives the timer of the 
     Object.assign(globalThis, real);
     for (const callback of callbacks) callback();
     console.log(callbacks.length, await write(second));`;
-  assertEquals(await run(script, store.node), "1 ok");
-});
+    assertEquals(await run(script, store.node), "1 ok");
+  },
+);
 
-heavy.test("a call does not wait behind the burst of another handle", async () => {
+Deno.test("a call does not wait behind the burst of another handle", heavy, async () => {
   await using store = await RaftKV.open(NODE);
   const script = `
     const [busy, other] = [await Deno.openKv(), await Deno.openKv()];
@@ -125,10 +141,13 @@ heavy.test("a call does not wait behind the burst of another handle", async () =
   assertEquals(await run(script, store.node), "true\ntrue");
 });
 
-heavy.test("a new handle uses a changed token, even while the old token is valid", async () => {
-  await using site = new InProcessCluster();
-  const { node: { url }, token } = await site.withTenant();
-  const script = `
+Deno.test(
+  "a new handle uses a changed token, even while the old token is valid",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const { node: { url }, token } = await site.withTenant();
+    const script = `
     for (const setToken of [
       (token) => Deno.writeTextFileSync(Deno.env.get("RAFTKV_TOKEN_FILE"), token),
       (token) => Deno.env.set("DENO_KV_ACCESS_TOKEN", token),
@@ -139,11 +158,12 @@ heavy.test("a new handle uses a changed token, even while the old token is valid
       setToken("${token}");
       console.log(await write(await Deno.openKv()), await write(earlier));
     }`;
-  const env = { RAFTKV_TOKEN_FILE: site.path("app.token") };
-  assertEquals(await run(script, { url, env }), "permission_denied ok\npermission_denied ok");
-});
+    const env = { RAFTKV_TOKEN_FILE: site.path("app.token") };
+    assertEquals(await run(script, { url, env }), "permission_denied ok\npermission_denied ok");
+  },
+);
 
-heavy.test("a new handle uses a certificate that was replaced in its file", async () => {
+Deno.test("a new handle uses a certificate that was replaced in its file", heavy, async () => {
   await using site = new InProcessCluster({ security: "tls" });
   await site.startAt("n1");
   const url = site.url("n1");
@@ -164,18 +184,21 @@ heavy.test("a new handle uses a certificate that was replaced in its file", asyn
   assertEquals(await run(script, { url, env }), "ok\nunauthenticated");
 });
 
-heavy.test("a new handle follows a proxy to another cluster, which earlier handles refuse", async () => {
-  await using former = await RaftKV.open(NODE);
-  await using next = await RaftKV.open({ ...NODE, id: "other" });
-  let target = former;
-  await using proxy = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, (request) => {
-    if (request.url.endsWith("/switch")) target = next;
-    // A socket would stay with the former cluster.
-    if (request.headers.has("upgrade")) return new Response(null, { status: 400 });
-    return target.node.fetch(request);
-  });
-  const url = `http://127.0.0.1:${proxy.addr.port}`;
-  const script = `
+Deno.test(
+  "a new handle follows a proxy to another cluster, which earlier handles refuse",
+  heavy,
+  async () => {
+    await using former = await RaftKV.open(NODE);
+    await using next = await RaftKV.open({ ...NODE, id: "other" });
+    let target = former;
+    await using proxy = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, (request) => {
+      if (request.url.endsWith("/switch")) target = next;
+      // A socket would stay with the former cluster.
+      if (request.headers.has("upgrade")) return new Response(null, { status: 400 });
+      return target.node.fetch(request);
+    });
+    const url = `http://127.0.0.1:${proxy.addr.port}`;
+    const script = `
     const earlier = await Deno.openKv();
     await write(earlier);
     await (await fetch("${url}/switch")).text();
@@ -185,10 +208,11 @@ heavy.test("a new handle follows a proxy to another cluster, which earlier handl
       performance.now = () => now() + minutes * 60_000;
     }
     console.log((await (await Deno.openKv()).get(["k"])).value);`;
-  assertEquals(await run(script, { url }), "null");
-});
+    assertEquals(await run(script, { url }), "null");
+  },
+);
 
-heavy.test("under deno test, close() leaves nothing for the sanitizers", async () => {
+Deno.test("under deno test, close() leaves nothing for the sanitizers", heavy, async () => {
   await using site = new InProcessCluster({ security: "tls" });
   await site.startAt("n1");
   const script = `

@@ -8,6 +8,7 @@ import { until } from "../../support/harness/until.ts";
 import { VirtualTime } from "../../support/client/virtual_time.ts";
 import { heavy } from "../../support/heavy.ts";
 import { type TransportTest, variantsOf } from "./transports.ts";
+import { quick } from "../../support/test_options.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 const QUIET = { onError: () => {} };
@@ -34,10 +35,10 @@ function drained(kv: DenoKv): Promise<unknown> {
 const numbers = (length: number) => Array.from({ length }, (_, at) => at);
 
 /** Registers a test without and with the WebSocket. The socket variants together take seconds. */
-function onBothTransports(name: string, body: TransportTest, { test }: typeof heavy = Deno): void {
+function onBothTransports(name: string, body: TransportTest, options = quick): void {
   const [plain, socket] = variantsOf(name, body);
-  test(...plain);
-  heavy.test(...socket);
+  Deno.test(plain[0], options, plain[1]);
+  Deno.test(socket[0], heavy, socket[1]);
 }
 
 onBothTransports(

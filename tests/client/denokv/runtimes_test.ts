@@ -34,8 +34,9 @@ const COPY = `import { KvU64, openKv } from "./denokv.mjs";
   await from.close();
   await to.listenQueue((date) => { console.log(date.getTime()); to.close(); });`;
 
-needs("node").test(
-  "Node, and Deno without its flag, exchange values with the built-in client, over few connections",
+Deno.test(
+  "[system] Node, and Deno without its flag, exchange values with the built-in client, over few connections",
+  needs("node"),
   async (t) => {
     using directory = new TemporaryDirectory();
     const bundle = [

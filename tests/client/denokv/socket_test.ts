@@ -55,12 +55,16 @@ async function clientOf(url: string, edit = (frame: string): string | null => fr
 
 const asOlderNode = (frame: string) => frame.replace('"denoKv":true,', "");
 
-heavy.test("random operations on a socket get the answers of the local database", async () => {
-  await using store = await RaftKV.open(NODE);
-  using reference = await Deno.openKv(":memory:");
-  await using subject = await clientOf(store.node.url);
-  await compareDatabases({ reference, subject }, { seed: 3, steps: 200 });
-});
+Deno.test(
+  "random operations on a socket get the answers of the local database",
+  heavy,
+  async () => {
+    await using store = await RaftKV.open(NODE);
+    using reference = await Deno.openKv(":memory:");
+    await using subject = await clientOf(store.node.url);
+    await compareDatabases({ reference, subject }, { seed: 3, steps: 200 });
+  },
+);
 
 Deno.test("a queue uses the socket, and only large messages use HTTP", async () => {
   await using store = await RaftKV.open(NODE);
@@ -104,7 +108,7 @@ Deno.test("a socket's reads and writes need the permissions of HTTP", async () =
   }
 });
 
-heavy.test("a program takes the socket by itself, until a mock replaces fetch", async () => {
+Deno.test("a program takes the socket by itself, until a mock replaces fetch", heavy, async () => {
   await using store = await RaftKV.open(NODE);
   const script = `import { openKv } from "@raftkv/denokv";
     const kv = await openKv({ endpoints: ["${store.node.url}"], timeoutMs: 60_000 });

@@ -47,25 +47,29 @@ function clientAt(
 const noWatches: Intercept = (url, send) =>
   url.includes("/watch") ? refusal("permission_denied") : send();
 
-heavy.test("a holder learns how it has lost, embedded, over HTTP and over a WebSocket", async () => {
-  await using store = await RaftKV.open({ ...PATIENT, listen: "127.0.0.1:0" });
-  const endpoints = [store.node.url];
-  await using http = connect({ ...PATIENT, endpoints, webSocket: false });
-  await using socket = connect({ ...PATIENT, endpoints });
-  for (const kv of [store, http, socket]) {
-    for (const [kind, steal] of THEFTS) {
-      const claims = await Promise.all([kv.lock("a", LONG), kv.elect("a", LONG)]);
-      for (const { key } of claims) await steal(store, key);
-      for (const claim of claims) {
-        // A node that is slow to say that the lease has ended leaves it at the deleted key.
-        assert([kind, kind === "lease_ended" && "deleted"].includes(await lossOf(claim)));
-        await claim.release();
-        await assertRejects(() => claim.release({ confirm: true }), ClaimLostError, "Lost the ");
+Deno.test(
+  "a holder learns how it has lost, embedded, over HTTP and over a WebSocket",
+  heavy,
+  async () => {
+    await using store = await RaftKV.open({ ...PATIENT, listen: "127.0.0.1:0" });
+    const endpoints = [store.node.url];
+    await using http = connect({ ...PATIENT, endpoints, webSocket: false });
+    await using socket = connect({ ...PATIENT, endpoints });
+    for (const kv of [store, http, socket]) {
+      for (const [kind, steal] of THEFTS) {
+        const claims = await Promise.all([kv.lock("a", LONG), kv.elect("a", LONG)]);
+        for (const { key } of claims) await steal(store, key);
+        for (const claim of claims) {
+          // A node that is slow to say that the lease has ended leaves it at the deleted key.
+          assert([kind, kind === "lease_ended" && "deleted"].includes(await lossOf(claim)));
+          await claim.release();
+          await assertRejects(() => claim.release({ confirm: true }), ClaimLostError, "Lost the ");
+        }
+        assertEquals(await store.count({ prefix: "raftkv/" }), 0, "nothing blocks the queues");
       }
-      assertEquals(await store.count({ prefix: "raftkv/" }), 0, "nothing blocks the queues");
     }
-  }
-});
+  },
+);
 
 Deno.test("a revoked lease is told apart from a deleted key", async () => {
   await using store = await RaftKV.open(PATIENT);

@@ -28,7 +28,7 @@ const aMoment = (time: VirtualTime) =>
 
 const lock = (kv: Kv) => kv.lock("job", { ttl: TTL });
 
-heavy.test("whoever waits in a queue keeps the place through an outage", async () => {
+Deno.test("whoever waits in a queue keeps the place through an outage", heavy, async () => {
   const { time, store, kv } = stage();
   store.seize(`${QUEUE}other`);
   const waiting = lock(kv);

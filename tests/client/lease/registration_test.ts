@@ -6,7 +6,6 @@ import { RaftKV } from "@raftkv/embed";
 import { slow } from "../../support/needs.ts";
 import { refusal } from "../../support/client/intercepted_client.ts";
 import {
-  storeTest,
   type VirtualProgram,
   type VirtualStore,
   withStore,
@@ -54,309 +53,338 @@ Deno.test("an embedded node keeps a key until its registration is closed", async
   assertEquals([await kv.get(KEY), await leasesOf(kv)], [null, []]);
 });
 
-slow.test("ten services stay listed through a failover and a long outage", () =>
+Deno.test(
+  "[system] ten services stay listed through a failover and a long outage",
+  slow,
+  () =>
+    withStore(async (store) => {
+      const programs = Array.from({ length: 10 }, () => store.program());
+      await Promise.all(
+        programs.map(({ kv }, at) => kv.register(`services/${at}`, at, { ttl: 5 })),
+      );
+      const before = await store.program().kv.listPage({ prefix: "services/" });
+      store.site.leader!.kill();
+      await store.pass(6_000);
+      store.stop();
+      await store.pass(6_000);
+      store.start();
+      await store.until(() => store.site.leader !== undefined);
+      await store.pass(6_000);
+      // Equal create revisions rule out a deletion at any revision in between.
+      const after = await store.program().kv.listPage({ prefix: "services/" });
+      assertEquals([after.items.length, after.items, after.revision], [
+        10,
+        before.items,
+        before.revision,
+      ]);
+    }, { joiners: 2 }),
+);
+
+Deno.test("a key keeps its lease through an outage that is longer than its ttl", () =>
   withStore(async (store) => {
-    const programs = Array.from({ length: 10 }, () => store.program());
-    await Promise.all(programs.map(({ kv }, at) => kv.register(`services/${at}`, at, { ttl: 5 })));
-    const before = await store.program().kv.listPage({ prefix: "services/" });
-    store.site.leader!.kill();
-    await store.pass(6_000);
+    const { kv } = store.program();
+    await kv.register(KEY, "a", { ttl: 5 });
+    const before = await kv.get(KEY);
     store.stop();
-    await store.pass(6_000);
+    await store.pass(8_000);
     store.start();
-    await store.until(() => store.site.leader !== undefined);
+    await store.pass(8_000);
+    assertEquals(await kv.get(KEY), before);
+  }));
+
+Deno.test("a key at rest is written once, and expires after its program", () =>
+  withStore(async (store) => {
+    const { kv, process, requests } = store.program();
+    await kv.register(KEY, "a", { ttl: 2 });
     await store.pass(6_000);
-    // Equal create revisions rule out a deletion at any revision in between.
-    const after = await store.program().kv.listPage({ prefix: "services/" });
-    assertEquals([after.items.length, after.items, after.revision], [
-      10,
-      before.items,
-      before.revision,
-    ]);
-  }, { joiners: 2 }));
+    assertEquals(requests.filter((each) => each === PUT || each === GRANT), [GRANT, PUT]);
+    assertEquals(requests.filter((each) => each.includes("watch")).length, 1);
+    process.kill({ isPowerCut: false });
+    await store.pass(3_000);
+    assertEquals(await store.program().kv.get(KEY), null);
+  }));
 
-storeTest("a key keeps its lease through an outage that is longer than its ttl", async (store) => {
-  const { kv } = store.program();
-  await kv.register(KEY, "a", { ttl: 5 });
-  const before = await kv.get(KEY);
-  store.stop();
-  await store.pass(8_000);
-  store.start();
-  await store.pass(8_000);
-  assertEquals(await kv.get(KEY), before);
-});
-
-storeTest("a key at rest is written once, and expires after its program", async (store) => {
-  const { kv, process, requests } = store.program();
-  await kv.register(KEY, "a", { ttl: 2 });
-  await store.pass(6_000);
-  assertEquals(requests.filter((each) => each === PUT || each === GRANT), [GRANT, PUT]);
-  assertEquals(requests.filter((each) => each.includes("watch")).length, 1);
-  process.kill({ isPowerCut: false });
-  await store.pass(3_000);
-  assertEquals(await store.program().kv.get(KEY), null);
-});
-
-storeTest("a key returns after a deletion, an edit and the end of its lease", async (store) => {
-  const { kv } = store.program();
-  const program = store.program();
-  await program.kv.register(KEY, "a", { ttl: 2 });
-  const { lease } = (await kv.get(KEY))!;
-  for (
-    const change of [
-      () => kv.delete(KEY),
-      () => kv.put(KEY, "edited"),
-      () => kv.put(KEY, "a"),
-      () => kv.put(KEY, "edited", { lease: lease! }),
-    ]
-  ) {
-    await change();
-    await untilListed(store, "a");
-    assertEquals(await leasesOf(kv), [lease]);
-  }
-  program.process.pause(true);
-  await store.until(async () => await kv.get(KEY) === null);
-  program.process.pause(false);
-  await untilListed(store, "a");
-  assertEquals(program.errors, []);
-});
-
-storeTest("a key returns with the exact value of the call", async (store) => {
-  const { kv } = store.program();
-  const values = {
-    a: { port: 80 },
-    b: new Uint8Array([1]),
-    c: rawJson("9007199254740993"),
-    d: "1",
-  };
-  const rawsOf = (start: string) => Array.fromAsync(kv.list({ prefix: start }), ({ raw }) => raw);
-  for (const [name, value] of Object.entries(values)) {
-    await kv.put(`put/${name}`, value);
-    await kv.register(`services/${name}`, value);
-  }
-  values.a.port = values.b[0] = 2;
-  await kv.deletePrefix("services/");
-  await store.until(async () => await kv.count({ prefix: "services/" }) === 4);
-  assertEquals(await rawsOf("services/"), await rawsOf("put/"));
-});
-
-storeTest("a burst of edits costs few corrections", async (store) => {
-  const { kv } = store.program();
-  const program = store.program();
-  await program.kv.register(KEY, "a");
-  await Promise.all(Array.from({ length: 40 }, (_, at) => kv.put(KEY, at)));
-  await untilListed(store, "a");
-  assertLess(program.requests.filter((each) => each === PUT).length, 10);
-  assertEquals(program.errors, []);
-});
-
-storeTest("a fight with another writer slows down", async (store) => {
-  const { kv } = store.program();
-  const program = store.program();
-  await program.kv.register(KEY, "a");
-  store.site.world.spawn(async () => {
-    for await (const event of kv.watch({ key: KEY, initial: true })) {
-      if (event.type !== "delete") await kv.delete(KEY);
+Deno.test("a key returns after a deletion, an edit and the end of its lease", () =>
+  withStore(async (store) => {
+    const { kv } = store.program();
+    const program = store.program();
+    await program.kv.register(KEY, "a", { ttl: 2 });
+    const { lease } = (await kv.get(KEY))!;
+    for (
+      const change of [
+        () => kv.delete(KEY),
+        () => kv.put(KEY, "edited"),
+        () => kv.put(KEY, "a"),
+        () => kv.put(KEY, "edited", { lease: lease! }),
+      ]
+    ) {
+      await change();
+      await untilListed(store, "a");
+      assertEquals(await leasesOf(kv), [lease]);
     }
-  });
-  await store.pass(5_000);
-  assertLess(program.requests.filter((each) => each === PUT).length, 25);
-});
+    program.process.pause(true);
+    await store.until(async () => await kv.get(KEY) === null);
+    program.process.pause(false);
+    await untilListed(store, "a");
+    assertEquals(program.errors, []);
+  }));
 
-storeTest("a foreign key is reported and left alone, with or without a lease", async (store) => {
-  const { kv } = store.program();
-  for (const lifetime of [{}, { lease: (await kv.lease({ ttl: 60 })).id }]) {
-    const { revision } = await kv.put(KEY, "foreign", lifetime);
-    const program = store.program();
-    let isListed = false;
-    const registering = program.kv.register(KEY, "a").finally(() => isListed = true);
-    await store.until(() => isTaken(program));
-    await store.pass(2_000);
-    assertEquals([isListed, (await kv.get(KEY))?.modRevision], [false, revision]);
-    await kv.delete(KEY);
-    await (await registering).close();
-  }
-});
-
-storeTest("each write is conditional, and closing leaves a foreign key", async (store) => {
-  const { kv } = store.program();
-  for (const change of [() => kv.delete(KEY), () => kv.put(KEY, "edited")]) {
-    const program = store.program();
-    const registration = await program.kv.register(KEY, "a");
-    program.intercept = async (request, send) => {
-      if (request === PUT) await kv.delete(KEY).then(() => kv.put(KEY, "foreign"));
-      return await send();
+Deno.test("a key returns with the exact value of the call", () =>
+  withStore(async (store) => {
+    const { kv } = store.program();
+    const values = {
+      a: { port: 80 },
+      b: new Uint8Array([1]),
+      c: rawJson("9007199254740993"),
+      d: "1",
     };
-    await change();
-    await store.until(() => isTaken(program));
-    await registration.close();
-    assertEquals([(await kv.get(KEY))?.value, await leasesOf(kv)], ["foreign", []]);
-    await kv.delete(KEY);
-  }
-});
+    const rawsOf = (start: string) => Array.fromAsync(kv.list({ prefix: start }), ({ raw }) => raw);
+    for (const [name, value] of Object.entries(values)) {
+      await kv.put(`put/${name}`, value);
+      await kv.register(`services/${name}`, value);
+    }
+    values.a.port = values.b[0] = 2;
+    await kv.deletePrefix("services/");
+    await store.until(async () => await kv.count({ prefix: "services/" }) === 4);
+    assertEquals(await rawsOf("services/"), await rawsOf("put/"));
+  }));
 
-storeTest("the second registration of a key waits for the end of the first", async (store) => {
-  const program = store.program();
-  const first = await program.kv.register(KEY, "first");
-  const second = program.kv.register(KEY, "second");
-  await store.until(() => program.errors.join().includes("This client has registered it already"));
-  assertEquals((await program.kv.get(KEY))?.value, "first");
-  await first.close();
-  await second;
-  await first.close();
-  assertEquals((await program.kv.get(KEY))?.value, "second");
-});
-
-storeTest("a grant and a write of unknown outcome are repeated", async (store) => {
-  for (const request of [GRANT, PUT]) {
+Deno.test("a burst of edits costs few corrections", () =>
+  withStore(async (store) => {
+    const { kv } = store.program();
     const program = store.program();
-    loseResponse(program, request);
-    const registration = await program.kv.register(KEY, "a", { ttl: 2 });
-    assertEquals(program.requests.filter((each) => each === request).length, 3);
-    assertEquals([(await program.kv.get(KEY))?.value, isTaken(program)], ["a", false]);
-    await registration.close();
-    await store.until(async () => (await leasesOf(program.kv)).length === 0);
-  }
-});
+    await program.kv.register(KEY, "a");
+    await Promise.all(Array.from({ length: 40 }, (_, at) => kv.put(KEY, at)));
+    await untilListed(store, "a");
+    assertLess(program.requests.filter((each) => each === PUT).length, 10);
+    assertEquals(program.errors, []);
+  }));
 
-storeTest("register waits for a store that is late", async (store) => {
-  store.stop();
-  const registering = store.program({ timeoutMs: 500 }).kv.register(KEY, "a");
-  await store.pass(5_000);
-  store.start();
-  await registering;
-  await untilListed(store, "a", 0);
-});
-
-storeTest("a lasting refusal rejects the call, and leaves no lease", async (store) => {
-  const program = store.program();
-  const { kv } = program;
-  await assertRejects(() => kv.register("", 1), KvError);
-  await assertRejects(() => kv.register(KEY, new Map() as never), TypeError);
-  await assertRejects(() => kv.register(KEY, 1, { ttl: 0 }), KvError);
-  for (const code of ["permission_denied", "quota_exceeded"] as const) {
-    program.intercept = (request, send) => request === PUT ? refusal(code) : send();
-    assertEquals((await assertRejects(() => kv.register(KEY, 1), KvError)).code, code);
-  }
-  assertEquals(await leasesOf(kv), []);
-});
-
-storeTest("a later refusal is reported and outlasted, with one lease and pauses", async (store) => {
-  const program = store.program();
-  await program.kv.register(KEY, "a");
-  program.intercept = (request, send) => request === PUT ? refusal("quota_exceeded") : send();
-  await program.kv.delete(KEY);
-  await store.pass(10_000);
-  assertEquals((program.errors[0] as KvError).code, "quota_exceeded");
-  assertLess(program.requests.filter((each) => each === PUT).length, 40);
-  assertEquals(program.requests.filter((each) => each === GRANT).length, 1);
-  program.intercept = (_, send) => send();
-  await untilListed(store, "a");
-});
-
-storeTest("closing, the signal and closing the client each remove the key", async (store) => {
-  const { kv } = store.program();
-  for (const end of ["close", "signal", "client", "both"]) {
+Deno.test("a fight with another writer slows down", () =>
+  withStore(async (store) => {
+    const { kv } = store.program();
     const program = store.program();
-    const stop = new AbortController();
-    const registration = await program.kv.register(KEY, "a", { ttl: 600, signal: stop.signal });
-    if (end === "signal") stop.abort();
-    else if (end === "close") await registration.close();
-    else if (end === "client") await program.kv.close();
-    else await Promise.all([registration.close(), store.pass(1).then(() => program.kv.close())]);
-    await store.until(async () => await kv.get(KEY) === null, end === "signal" ? 1_000 : 0);
-    await store.pass(500);
-    assertEquals([await leasesOf(kv), program.timers.size, program.errors], [[], 0, []], end);
-  }
-});
+    await program.kv.register(KEY, "a");
+    store.site.world.spawn(async () => {
+      for await (const event of kv.watch({ key: KEY, initial: true })) {
+        if (event.type !== "delete") await kv.delete(KEY);
+      }
+    });
+    await store.pass(5_000);
+    assertLess(program.requests.filter((each) => each === PUT).length, 25);
+  }));
 
-storeTest("an end at any time of the call leaves no key and no timer", async (store) => {
-  const { kv } = store.program();
-  for (let delayMs = 0, isLate = false; !isLate; delayMs += 12) {
-    for (const endsClient of [false, true]) {
+Deno.test("a foreign key is reported and left alone, with or without a lease", () =>
+  withStore(async (store) => {
+    const { kv } = store.program();
+    for (const lifetime of [{}, { lease: (await kv.lease({ ttl: 60 })).id }]) {
+      const { revision } = await kv.put(KEY, "foreign", lifetime);
+      const program = store.program();
+      let isListed = false;
+      const registering = program.kv.register(KEY, "a").finally(() => isListed = true);
+      await store.until(() => isTaken(program));
+      await store.pass(2_000);
+      assertEquals([isListed, (await kv.get(KEY))?.modRevision], [false, revision]);
+      await kv.delete(KEY);
+      await (await registering).close();
+    }
+  }));
+
+Deno.test("each write is conditional, and closing leaves a foreign key", () =>
+  withStore(async (store) => {
+    const { kv } = store.program();
+    for (const change of [() => kv.delete(KEY), () => kv.put(KEY, "edited")]) {
+      const program = store.program();
+      const registration = await program.kv.register(KEY, "a");
+      program.intercept = async (request, send) => {
+        if (request === PUT) await kv.delete(KEY).then(() => kv.put(KEY, "foreign"));
+        return await send();
+      };
+      await change();
+      await store.until(() => isTaken(program));
+      await registration.close();
+      assertEquals([(await kv.get(KEY))?.value, await leasesOf(kv)], ["foreign", []]);
+      await kv.delete(KEY);
+    }
+  }));
+
+Deno.test("the second registration of a key waits for the end of the first", () =>
+  withStore(async (store) => {
+    const program = store.program();
+    const first = await program.kv.register(KEY, "first");
+    const second = program.kv.register(KEY, "second");
+    await store.until(() =>
+      program.errors.join().includes("This client has registered it already")
+    );
+    assertEquals((await program.kv.get(KEY))?.value, "first");
+    await first.close();
+    await second;
+    await first.close();
+    assertEquals((await program.kv.get(KEY))?.value, "second");
+  }));
+
+Deno.test("a grant and a write of unknown outcome are repeated", () =>
+  withStore(async (store) => {
+    for (const request of [GRANT, PUT]) {
+      const program = store.program();
+      loseResponse(program, request);
+      const registration = await program.kv.register(KEY, "a", { ttl: 2 });
+      assertEquals(program.requests.filter((each) => each === request).length, 3);
+      assertEquals([(await program.kv.get(KEY))?.value, isTaken(program)], ["a", false]);
+      await registration.close();
+      await store.until(async () => (await leasesOf(program.kv)).length === 0);
+    }
+  }));
+
+Deno.test("register waits for a store that is late", () =>
+  withStore(async (store) => {
+    store.stop();
+    const registering = store.program({ timeoutMs: 500 }).kv.register(KEY, "a");
+    await store.pass(5_000);
+    store.start();
+    await registering;
+    await untilListed(store, "a", 0);
+  }));
+
+Deno.test("a lasting refusal rejects the call, and leaves no lease", () =>
+  withStore(async (store) => {
+    const program = store.program();
+    const { kv } = program;
+    await assertRejects(() => kv.register("", 1), KvError);
+    await assertRejects(() => kv.register(KEY, new Map() as never), TypeError);
+    await assertRejects(() => kv.register(KEY, 1, { ttl: 0 }), KvError);
+    for (const code of ["permission_denied", "quota_exceeded"] as const) {
+      program.intercept = (request, send) => request === PUT ? refusal(code) : send();
+      assertEquals((await assertRejects(() => kv.register(KEY, 1), KvError)).code, code);
+    }
+    assertEquals(await leasesOf(kv), []);
+  }));
+
+Deno.test("a later refusal is reported and outlasted, with one lease and pauses", () =>
+  withStore(async (store) => {
+    const program = store.program();
+    await program.kv.register(KEY, "a");
+    program.intercept = (request, send) => request === PUT ? refusal("quota_exceeded") : send();
+    await program.kv.delete(KEY);
+    await store.pass(10_000);
+    assertEquals((program.errors[0] as KvError).code, "quota_exceeded");
+    assertLess(program.requests.filter((each) => each === PUT).length, 40);
+    assertEquals(program.requests.filter((each) => each === GRANT).length, 1);
+    program.intercept = (_, send) => send();
+    await untilListed(store, "a");
+  }));
+
+Deno.test("closing, the signal and closing the client each remove the key", () =>
+  withStore(async (store) => {
+    const { kv } = store.program();
+    for (const end of ["close", "signal", "client", "both"]) {
       const program = store.program();
       const stop = new AbortController();
-      const ended = program.kv.register(KEY, "a", { ttl: 600, signal: stop.signal })
-        .then(() => isLate = true, ({ name }) => assertEquals(name, "AbortError"));
-      await store.pass(delayMs);
-      await (endsClient ? program.kv.close() : stop.abort());
-      await ended;
-      await store.pass(600);
-      assertEquals([await kv.get(KEY), program.timers.size], [null, 0], `${delayMs} ms`);
+      const registration = await program.kv.register(KEY, "a", { ttl: 600, signal: stop.signal });
+      if (end === "signal") stop.abort();
+      else if (end === "close") await registration.close();
+      else if (end === "client") await program.kv.close();
+      else await Promise.all([registration.close(), store.pass(1).then(() => program.kv.close())]);
+      await store.until(async () => await kv.get(KEY) === null, end === "signal" ? 1_000 : 0);
+      await store.pass(500);
+      assertEquals([await leasesOf(kv), program.timers.size, program.errors], [[], 0, []], end);
     }
-  }
-});
+  }));
 
-storeTest("closing ends in an outage, and the key expires", async (store) => {
-  const program = store.program();
-  const registration = await program.kv.register(KEY, "a", { ttl: 2 });
-  store.stop();
-  await registration.close();
-  store.start();
-  await store.until(async () => await program.kv.get(KEY) === null);
-});
+Deno.test("an end at any time of the call leaves no key and no timer", () =>
+  withStore(async (store) => {
+    const { kv } = store.program();
+    for (let delayMs = 0, isLate = false; !isLate; delayMs += 12) {
+      for (const endsClient of [false, true]) {
+        const program = store.program();
+        const stop = new AbortController();
+        const ended = program.kv.register(KEY, "a", { ttl: 600, signal: stop.signal })
+          .then(() => isLate = true, ({ name }) => assertEquals(name, "AbortError"));
+        await store.pass(delayMs);
+        await (endsClient ? program.kv.close() : stop.abort());
+        await ended;
+        await store.pass(600);
+        assertEquals([await kv.get(KEY), program.timers.size], [null, 0], `${delayMs} ms`);
+      }
+    }
+  }));
 
-storeTest("a key keeps its lease in a backup that has both", async (store) => {
-  const program = store.program();
-  await program.kv.register(KEY, "a", { ttl: 3 });
-  const { lease, modRevision } = (await program.kv.get(KEY))!;
-  await store.restore(await store.backUp());
-  await store.pass(8_000);
-  const found = await store.program().kv.get(KEY);
-  assertEquals([found?.lease, found?.modRevision, isTaken(program)], [lease, modRevision, false]);
-});
+Deno.test("closing ends in an outage, and the key expires", () =>
+  withStore(async (store) => {
+    const program = store.program();
+    const registration = await program.kv.register(KEY, "a", { ttl: 2 });
+    store.stop();
+    await registration.close();
+    store.start();
+    await store.until(async () => await program.kv.get(KEY) === null);
+  }));
 
-storeTest("a key returns after the restore of a backup without it", async (store) => {
-  const backup = await store.backUp();
-  await store.program().kv.register(KEY, "a");
-  await store.restore(backup);
-  await untilListed(store, "a");
-});
+Deno.test("a key keeps its lease in a backup that has both", () =>
+  withStore(async (store) => {
+    const program = store.program();
+    await program.kv.register(KEY, "a", { ttl: 3 });
+    const { lease, modRevision } = (await program.kv.get(KEY))!;
+    await store.restore(await store.backUp());
+    await store.pass(8_000);
+    const found = await store.program().kv.get(KEY);
+    assertEquals([found?.lease, found?.modRevision, isTaken(program)], [lease, modRevision, false]);
+  }));
 
-storeTest("a key returns in a restored store whose revisions are lower", async (store) => {
-  await store.program().kv.put(KEY, "foreign");
-  const backup = await store.backUp();
-  await store.restore(backup);
-  await store.restore(await store.backUp());
-  await store.program().kv.delete(KEY);
-  const program = store.program();
-  await program.kv.register(KEY, "a");
-  await store.restore(backup);
-  await store.until(() => isTaken(program));
-  await store.pass(6_000);
-  await store.program().kv.delete(KEY);
-  await untilListed(store, "a");
-});
+Deno.test("a key returns after the restore of a backup without it", () =>
+  withStore(async (store) => {
+    const backup = await store.backUp();
+    await store.program().kv.register(KEY, "a");
+    await store.restore(backup);
+    await untilListed(store, "a");
+  }));
 
-storeTest("a foreign lease with the same id in a restored store is left alone", async (store) => {
-  const { id } = await store.program().kv.lease({ ttl: 600 });
-  const backup = await store.backUp();
-  store.replace();
-  const registration = await store.program().kv.register(KEY, "a");
-  assertEquals((await store.program().kv.get(KEY))?.lease, id);
-  await store.restore(backup);
-  await untilListed(store, "a");
-  const { kv } = store.program();
-  assertNotEquals((await kv.get(KEY))?.lease, id);
-  await registration.close();
-  assertEquals(await leasesOf(kv), [id]);
-});
+Deno.test("a key returns in a restored store whose revisions are lower", () =>
+  withStore(async (store) => {
+    await store.program().kv.put(KEY, "foreign");
+    const backup = await store.backUp();
+    await store.restore(backup);
+    await store.restore(await store.backUp());
+    await store.program().kv.delete(KEY);
+    const program = store.program();
+    await program.kv.register(KEY, "a");
+    await store.restore(backup);
+    await store.until(() => isTaken(program));
+    await store.pass(6_000);
+    await store.program().kv.delete(KEY);
+    await untilListed(store, "a");
+  }));
 
-storeTest("an empty store's key with the same revision and lease is foreign", async (store) => {
-  const program = store.program();
-  const registration = await program.kv.register(KEY, "a");
-  const before = (await program.kv.get(KEY))!;
-  program.process.pause(true);
-  store.replace();
-  const { kv } = store.program();
-  await kv.register(KEY, "foreign");
-  program.process.pause(false);
-  await store.until(() => isTaken(program));
-  await registration.close();
-  await program.kv.close();
-  const { value, lease, modRevision } = (await kv.get(KEY))!;
-  assertEquals([value, lease, modRevision], ["foreign", before.lease, before.modRevision]);
-});
+Deno.test("a foreign lease with the same id in a restored store is left alone", () =>
+  withStore(async (store) => {
+    const { id } = await store.program().kv.lease({ ttl: 600 });
+    const backup = await store.backUp();
+    store.replace();
+    const registration = await store.program().kv.register(KEY, "a");
+    assertEquals((await store.program().kv.get(KEY))?.lease, id);
+    await store.restore(backup);
+    await untilListed(store, "a");
+    const { kv } = store.program();
+    assertNotEquals((await kv.get(KEY))?.lease, id);
+    await registration.close();
+    assertEquals(await leasesOf(kv), [id]);
+  }));
+
+Deno.test("an empty store's key with the same revision and lease is foreign", () =>
+  withStore(async (store) => {
+    const program = store.program();
+    const registration = await program.kv.register(KEY, "a");
+    const before = (await program.kv.get(KEY))!;
+    program.process.pause(true);
+    store.replace();
+    const { kv } = store.program();
+    await kv.register(KEY, "foreign");
+    program.process.pause(false);
+    await store.until(() => isTaken(program));
+    await registration.close();
+    await program.kv.close();
+    const { value, lease, modRevision } = (await kv.get(KEY))!;
+    assertEquals([value, lease, modRevision], ["foreign", before.lease, before.modRevision]);
+  }));
 
 Deno.test("among stores without ids, a foreign key with the same lease is left alone", () =>
   withStore(async (store) => {
@@ -375,120 +403,133 @@ Deno.test("among stores without ids, a foreign key with the same lease is left a
     assertEquals([found?.value, found?.lease], ["foreign", lease]);
   }, { versionMax: 4 }));
 
-storeTest("a client that closes in an empty store revokes its new leases alone", async (store) => {
-  const program = store.program();
-  await program.kv.register("services/b", "b");
-  await program.kv.register(KEY, "a");
-  program.process.pause(true);
-  store.replace();
-  const { kv } = store.program();
-  const { id } = await kv.lease({ ttl: 600 });
-  program.process.pause(false);
-  await store.until(async () => await kv.count({ prefix: "services/" }) === 2);
-  await program.kv.close();
-  assertEquals(await leasesOf(kv), [id]);
-  assert(!isTaken(program));
-});
-
-slow.test("services that began before their store stay listed through a rolling restart", () =>
-  withStore(async (store) => {
-    store.stop();
-    const programs = Array.from({ length: 10 }, () => store.program());
-    const registered = programs.map(({ kv }, at) => kv.register(`services/${at}`, at));
-    await store.pass(20_000);
-    const machines = [...store.site.members];
-    for (const machine of machines) {
-      machine.start();
-      await store.pass(1_000);
-    }
-    await Promise.all(registered);
-    const list = async () => (await store.program().kv.listPage({ prefix: "services/" })).items;
-    const before = await list();
-    for (const machine of machines) {
-      await machine.stop();
-      await store.pass(9_000);
-      machine.start();
-      await store.pass(1_000);
-    }
-    assertEquals(await list(), before);
-  }, { joiners: 2 }));
-
-slow.test("a key outlasts two renewals that get no response", () =>
+Deno.test("a client that closes in an empty store revokes its new leases alone", () =>
   withStore(async (store) => {
     const program = store.program();
+    await program.kv.register("services/b", "b");
     await program.kv.register(KEY, "a");
-    const before = await store.program().kv.get(KEY);
-    let silent = 2;
-    program.intercept = (request, send) =>
-      /keep-?alive/i.test(request) && silent-- > 0 ? store.pass(20_000).then(send) : send();
-    await store.pass(25_000);
-    assertEquals([silent < 0, await store.program().kv.get(KEY)], [true, before]);
-  }, { joiners: 2 }));
+    program.process.pause(true);
+    store.replace();
+    const { kv } = store.program();
+    const { id } = await kv.lease({ ttl: 600 });
+    program.process.pause(false);
+    await store.until(async () => await kv.count({ prefix: "services/" }) === 2);
+    await program.kv.close();
+    assertEquals(await leasesOf(kv), [id]);
+    assert(!isTaken(program));
+  }));
 
-storeTest("set changes the value without a gap, and the newest one is restored", async (store) => {
-  const { kv, errors } = store.program();
-  const registration = await kv.register(KEY, "a");
-  const before = (await kv.get(KEY))!;
-  const backup = await store.backUp();
-  for (const values of [["b"], ["c", "d", "e"], ["f"]]) {
-    await Promise.all(values.map((value) => registration.set(value)));
-    const { value, createRevision, lease } = (await kv.get(KEY))!;
-    assertEquals([value, createRevision, lease], [
-      values.at(-1),
-      before.createRevision,
-      before.lease,
-    ]);
-  }
-  await kv.delete(KEY);
-  await untilListed(store, "f");
-  assertEquals(errors, []);
-  await store.restore(backup);
-  await untilListed(store, "f");
-  await registration.close();
-  await assertRejects(() => registration.set("g"), DOMException, "registration is closed");
-});
+Deno.test(
+  "[system] services that began before their store stay listed through a rolling restart",
+  slow,
+  () =>
+    withStore(async (store) => {
+      store.stop();
+      const programs = Array.from({ length: 10 }, () => store.program());
+      const registered = programs.map(({ kv }, at) => kv.register(`services/${at}`, at));
+      await store.pass(20_000);
+      const machines = [...store.site.members];
+      for (const machine of machines) {
+        machine.start();
+        await store.pass(1_000);
+      }
+      await Promise.all(registered);
+      const list = async () => (await store.program().kv.listPage({ prefix: "services/" })).items;
+      const before = await list();
+      for (const machine of machines) {
+        await machine.stop();
+        await store.pass(9_000);
+        machine.start();
+        await store.pass(1_000);
+      }
+      assertEquals(await list(), before);
+    }, { joiners: 2 }),
+);
 
-storeTest("values that come faster than writes are written all along", async (store) => {
-  const { kv } = store.program();
-  const registration = await kv.register(KEY, 0);
-  let count = 0;
-  const settings: Promise<number>[] = [];
-  while (count < 500) {
-    settings.push(registration.set(++count).then(() => count));
-    await store.pass(1);
-  }
-  assertLess((await Promise.all(settings))[0]!, 500);
-  assertEquals((await kv.get(KEY))?.value, 500);
-});
+Deno.test(
+  "[system] a key outlasts two renewals that get no response",
+  slow,
+  () =>
+    withStore(async (store) => {
+      const program = store.program();
+      await program.kv.register(KEY, "a");
+      const before = await store.program().kv.get(KEY);
+      let silent = 2;
+      program.intercept = (request, send) =>
+        /keep-?alive/i.test(request) && silent-- > 0 ? store.pass(20_000).then(send) : send();
+      await store.pass(25_000);
+      assertEquals([silent < 0, await store.program().kv.get(KEY)], [true, before]);
+    }, { joiners: 2 }),
+);
 
-storeTest("a value that is refused changes nothing", async (store) => {
-  const { kv, errors } = store.program();
-  const registration = await kv.register(KEY, "a");
-  await assertRejects(() => registration.set(NaN), TypeError);
-  const older = registration.set("b");
-  const { code } = await assertRejects(() => registration.set("x".repeat(1_048_577)), KvError);
-  await older;
-  await kv.delete(KEY);
-  await untilListed(store, "b");
-  assertEquals([code, errors], ["value_too_large", []]);
-});
+Deno.test("set changes the value without a gap, and the newest one is restored", () =>
+  withStore(async (store) => {
+    const { kv, errors } = store.program();
+    const registration = await kv.register(KEY, "a");
+    const before = (await kv.get(KEY))!;
+    const backup = await store.backUp();
+    for (const values of [["b"], ["c", "d", "e"], ["f"]]) {
+      await Promise.all(values.map((value) => registration.set(value)));
+      const { value, createRevision, lease } = (await kv.get(KEY))!;
+      assertEquals([value, createRevision, lease], [
+        values.at(-1),
+        before.createRevision,
+        before.lease,
+      ]);
+    }
+    await kv.delete(KEY);
+    await untilListed(store, "f");
+    assertEquals(errors, []);
+    await store.restore(backup);
+    await untilListed(store, "f");
+    await registration.close();
+    await assertRejects(() => registration.set("g"), DOMException, "registration is closed");
+  }));
 
-storeTest("set leaves a foreign key alone, and its value counts after a timeout", async (store) => {
-  const program = store.program();
-  const registration = await program.kv.register(KEY, "a");
-  const { kv } = store.program();
-  program.process.pause(true);
-  await kv.delete(KEY);
-  await kv.put(KEY, "foreign");
-  program.process.pause(false);
-  for (const value of ["b", "c", "d"]) {
-    await assertRejects(
-      () => registration.set(value, { timeoutMs: 2_000 }),
-      KvError,
-      "Somebody else",
-    );
-  }
-  assertEquals((await kv.get(KEY))?.value, "foreign");
-  await kv.delete(KEY);
-  await untilListed(store, "d");
-});
+Deno.test("values that come faster than writes are written all along", () =>
+  withStore(async (store) => {
+    const { kv } = store.program();
+    const registration = await kv.register(KEY, 0);
+    let count = 0;
+    const settings: Promise<number>[] = [];
+    while (count < 500) {
+      settings.push(registration.set(++count).then(() => count));
+      await store.pass(1);
+    }
+    assertLess((await Promise.all(settings))[0]!, 500);
+    assertEquals((await kv.get(KEY))?.value, 500);
+  }));
+
+Deno.test("a value that is refused changes nothing", () =>
+  withStore(async (store) => {
+    const { kv, errors } = store.program();
+    const registration = await kv.register(KEY, "a");
+    await assertRejects(() => registration.set(NaN), TypeError);
+    const older = registration.set("b");
+    const { code } = await assertRejects(() => registration.set("x".repeat(1_048_577)), KvError);
+    await older;
+    await kv.delete(KEY);
+    await untilListed(store, "b");
+    assertEquals([code, errors], ["value_too_large", []]);
+  }));
+
+Deno.test("set leaves a foreign key alone, and its value counts after a timeout", () =>
+  withStore(async (store) => {
+    const program = store.program();
+    const registration = await program.kv.register(KEY, "a");
+    const { kv } = store.program();
+    program.process.pause(true);
+    await kv.delete(KEY);
+    await kv.put(KEY, "foreign");
+    program.process.pause(false);
+    for (const value of ["b", "c", "d"]) {
+      await assertRejects(
+        () => registration.set(value, { timeoutMs: 2_000 }),
+        KvError,
+        "Somebody else",
+      );
+    }
+    assertEquals((await kv.get(KEY))?.value, "foreign");
+    await kv.delete(KEY);
+    await untilListed(store, "d");
+  }));

@@ -17,37 +17,42 @@ class ReportingSocket extends VirtualWebSocket {
 }
 
 for (const direction of ["reads", "writes"]) {
-  heavy.test(`leases outlast their program's ${direction}, with one further connection`, () =>
-    withStore(async (store) => {
-      const { network, world } = store.site;
-      let sockets = 0;
-      const program: VirtualProgram = store.program({
-        timeoutMs: 60_000,
-        webSocket(url, protocol) {
-          sockets++;
-          return new ReportingSocket(network, program.process, { url, protocol });
-        },
-      });
-      const { kv } = program;
-      await kv.put("document", DOCUMENT);
-      const claims = [
-        await kv.lock("a", { ttl }),
-        await kv.namespace("team").lock("b", { ttl }),
-        await kv.lease({ ttl }),
-      ];
-      await kv.register("services/a", 1, { ttl });
-      kv.lock("a", { ttl }).catch(() => {});
-      await store.pass(500);
-      const leases = await Array.fromAsync(kv.leases());
+  Deno.test(
+    `leases outlast their program's ${direction}, with one further connection`,
+    heavy,
+    () =>
+      withStore(async (store) => {
+        const { network, world } = store.site;
+        let sockets = 0;
+        const program: VirtualProgram = store.program({
+          timeoutMs: 60_000,
+          webSocket(url, protocol) {
+            sockets++;
+            return new ReportingSocket(network, program.process, { url, protocol });
+          },
+        });
+        const { kv } = program;
+        await kv.put("document", DOCUMENT);
+        const claims = [
+          await kv.lock("a", { ttl }),
+          await kv.namespace("team").lock("b", { ttl }),
+          await kv.lease({ ttl }),
+        ];
+        await kv.register("services/a", 1, { ttl });
+        kv.lock("a", { ttl }).catch(() => {});
+        await store.pass(500);
+        const leases = await Array.fromAsync(kv.leases());
 
-      network.throttle(program.process.address, 1_000_000);
-      const startMs = world.nowMs;
-      const transfer = () => direction === "reads" ? kv.get("document") : kv.put("copy", DOCUMENT);
-      await Promise.all(Array.from({ length: 120 }, transfer));
+        network.throttle(program.process.address, 1_000_000);
+        const startMs = world.nowMs;
+        const transfer = () =>
+          direction === "reads" ? kv.get("document") : kv.put("copy", DOCUMENT);
+        await Promise.all(Array.from({ length: 120 }, transfer));
 
-      assertGreater(world.nowMs - startMs, 3 * ttl * 1_000);
-      assertEquals(claims.map(({ signal }) => signal.aborted), [false, false, false]);
-      assertEquals([leases.length, await Array.fromAsync(kv.leases())], [5, leases]);
-      assertEquals([sockets, program.requests], [2, []]);
-    }));
+        assertGreater(world.nowMs - startMs, 3 * ttl * 1_000);
+        assertEquals(claims.map(({ signal }) => signal.aborted), [false, false, false]);
+        assertEquals([leases.length, await Array.fromAsync(kv.leases())], [5, leases]);
+        assertEquals([sockets, program.requests], [2, []]);
+      }),
+  );
 }

@@ -113,7 +113,7 @@ async function historyOf(kv: Namespace): Promise<unknown[]> {
 }
 
 for (const seed of [1, 2, 3]) {
-  heavy.test(`views behave as stores of their own, with seed ${seed}`, async () => {
+  Deno.test(`views behave as stores of their own, with seed ${seed}`, heavy, async () => {
     await using owned = new AsyncDisposableStack();
     const open = async () => owned.use(await RaftKV.open({ timeoutMs: 60_000 }));
     const shared = await open();

@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { connect, KvError, put, removeAll, when } from "@raftkv/client";
 import { RaftKV } from "@raftkv/embed";
-import { storeTest } from "../../support/client/virtual_store.ts";
+import { withStore } from "../../support/client/virtual_store.ts";
 
 const open = () => RaftKV.open({ timeoutMs: 60_000 });
 
@@ -103,22 +103,23 @@ Deno.test("the updates of one key take turns across views", async () => {
   assertEquals(calls, 3);
 });
 
-storeTest(
+Deno.test(
   "the mirror and the registration of a view follow a restart and a restore",
-  async (store) => {
-    const { kv } = store.program();
-    const shop = kv.namespace("shop");
-    await kv.txn().then(put("shop/old", 1), put("shop0/other", 1)).commit();
-    const backup = await store.backUp();
-    const mirror = await shop.mirror("");
-    assertEquals((await shop.register("api", 1)).key, "api");
-    store.stop();
-    store.start();
-    await shop.delete("old");
-    await store.until(() => `${[...mirror.state.keys()]}` === "api");
-    await store.restore(backup);
-    await store.until(() => `${[...mirror.state.keys()]}` === "api,old");
-  },
+  () =>
+    withStore(async (store) => {
+      const { kv } = store.program();
+      const shop = kv.namespace("shop");
+      await kv.txn().then(put("shop/old", 1), put("shop0/other", 1)).commit();
+      const backup = await store.backUp();
+      const mirror = await shop.mirror("");
+      assertEquals((await shop.register("api", 1)).key, "api");
+      store.stop();
+      store.start();
+      await shop.delete("old");
+      await store.until(() => `${[...mirror.state.keys()]}` === "api");
+      await store.restore(backup);
+      await store.until(() => `${[...mirror.state.keys()]}` === "api,old");
+    }),
 );
 
 Deno.test("a bound that is null by mistake deletes nothing", async () => {

@@ -78,23 +78,27 @@ const TRIALS: Readonly<Record<keyof Namespace, readonly Trial[]>> = {
   observe: [[WRONG, (kv, name) => firstOf(kv.observe(name))]],
 };
 
-heavy.test("every method of a view refuses the arguments that the plain client refuses", async () => {
-  await using cluster = new InProcessCluster(IN_MEMORY);
-  const { url } = await cluster.start({});
-  // A WebSocket keeps the type of each argument, so the node refuses the most there.
-  await using kv = connect({ endpoints: [url], timeoutMs: 60_000 });
-  const shop = kv.namespace("shop");
-  const admitted: string[] = [];
-  for (const [values, call] of Object.values(TRIALS).flat()) {
-    for (const value of values) {
-      const isRefusedBy = (client: Namespace) => fails(() => call(client, value as never));
-      if (await isRefusedBy(kv) && !await isRefusedBy(shop)) {
-        admitted.push(`${call} with ${Deno.inspect(value)}`);
+Deno.test(
+  "every method of a view refuses the arguments that the plain client refuses",
+  heavy,
+  async () => {
+    await using cluster = new InProcessCluster(IN_MEMORY);
+    const { url } = await cluster.start({});
+    // A WebSocket keeps the type of each argument, so the node refuses the most there.
+    await using kv = connect({ endpoints: [url], timeoutMs: 60_000 });
+    const shop = kv.namespace("shop");
+    const admitted: string[] = [];
+    for (const [values, call] of Object.values(TRIALS).flat()) {
+      for (const value of values) {
+        const isRefusedBy = (client: Namespace) => fails(() => call(client, value as never));
+        if (await isRefusedBy(kv) && !await isRefusedBy(shop)) {
+          admitted.push(`${call} with ${Deno.inspect(value)}`);
+        }
       }
     }
-  }
-  assertEquals(admitted, []);
-});
+    assertEquals(admitted, []);
+  },
+);
 
 /** Whether a call throws. Whatever it opens is closed. */
 async function fails(call: () => unknown): Promise<boolean> {

@@ -26,10 +26,14 @@ async function outlivedBy(runtime: string, args: readonly string[]): Promise<voi
   await Deno.remove(directory, { recursive: true });
 }
 
-heavy.test("a program in Deno outlives its cluster, and ends when its client is closed", () =>
-  outlivedBy(Deno.execPath(), ["run", "--quiet", "--no-prompt", "--allow-net"]));
+Deno.test(
+  "a program in Deno outlives its cluster, and ends when its client is closed",
+  heavy,
+  () => outlivedBy(Deno.execPath(), ["run", "--quiet", "--no-prompt", "--allow-net"]),
+);
 
-needs("node").test(
-  "a program in Node outlives its cluster, and ends when its client is closed",
+Deno.test(
+  "[system] a program in Node outlives its cluster, and ends when its client is closed",
+  needs("node"),
   () => outlivedBy("node", []),
 );

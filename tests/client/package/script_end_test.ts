@@ -9,12 +9,15 @@ import { slow } from "../../support/needs.ts";
 /** Waits without keeping the process alive, for longer than a socket may be idle. */
 const LATER = "new Promise((end) => Deno.unrefTimer(setTimeout(end, 1_500)))";
 
-slow.test("a script ends by itself, but not while it watches or holds a lock", async () => {
-  using directory = new TemporaryDirectory();
-  await using store = await RaftKV.open({ listen: "127.0.0.1:0" });
-  const remote = `{ endpoints: ["${store.node.url}"], timeoutMs: 60_000 }`;
-  const embedded = JSON.stringify({ directory: directory.path, timeoutMs: 60_000 });
-  const script = `
+Deno.test(
+  "[system] a script ends by itself, but not while it watches or holds a lock",
+  slow,
+  async () => {
+    using directory = new TemporaryDirectory();
+    await using store = await RaftKV.open({ listen: "127.0.0.1:0" });
+    const remote = `{ endpoints: ["${store.node.url}"], timeoutMs: 60_000 }`;
+    const embedded = JSON.stringify({ directory: directory.path, timeoutMs: 60_000 });
+    const script = `
     import { connect, openKv, RaftKV } from "${import.meta.resolve("../../../mod.ts")}";
     for (const db of [await openKv(${remote}), await RaftKV.openKv(${embedded})]) {
       await db.set(["a"], 1, { expireIn: 3.6e6 });
@@ -28,6 +31,7 @@ slow.test("a script ends by itself, but not while it watches or holds a lock", a
       ${LATER}.then(() => kv.put("b", "done", { ttl: 3_600 }));
       for await (const { entry } of events) { console.log(entry.value); break; }
     }`;
-  await using program = new Program(Deno.execPath(), ["eval", script]);
-  assertEquals([(await program.ended).code, program.stdout], [0, "done\ndone\n"], program.stderr);
-});
+    await using program = new Program(Deno.execPath(), ["eval", script]);
+    assertEquals([(await program.ended).code, program.stdout], [0, "done\ndone\n"], program.stderr);
+  },
+);

@@ -106,10 +106,14 @@ Deno.test("a watch that is compacted again and again pauses between its lists", 
   assertLess(4_000, time.nowMs());
 });
 
-heavy.test("retries, and calls that give up, leave nothing in the heap while an outage lasts", async () => {
-  const program = new URL("./outage_program.ts", import.meta.url).href;
-  const args = ["run", "--quiet", HEAP_MEASURING_FLAGS, program];
-  const kept: Record<string, number> = JSON.parse(await runOrThrow(Deno.execPath(), args));
-  assertEquals(Object.keys(kept).length, 3);
-  for (const [name, bytes] of Object.entries(kept)) assertLess(bytes, 25, `${name}: ${bytes}`);
-});
+Deno.test(
+  "retries, and calls that give up, leave nothing in the heap while an outage lasts",
+  heavy,
+  async () => {
+    const program = new URL("./outage_program.ts", import.meta.url).href;
+    const args = ["run", "--quiet", HEAP_MEASURING_FLAGS, program];
+    const kept: Record<string, number> = JSON.parse(await runOrThrow(Deno.execPath(), args));
+    assertEquals(Object.keys(kept).length, 3);
+    for (const [name, bytes] of Object.entries(kept)) assertLess(bytes, 25, `${name}: ${bytes}`);
+  },
+);

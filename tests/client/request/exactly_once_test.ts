@@ -75,7 +75,7 @@ async function write(seed: number): Promise<{ cluster: FakeCluster; told: Map<st
   return { cluster, told };
 }
 
-heavy.test("in any weather, callers are told the truth about their writes", async () => {
+Deno.test("in any weather, callers are told the truth about their writes", heavy, async () => {
   const seen = new Map<string, number>();
   for (let seed = 1; seed <= SEEDS; seed += 1) {
     const { cluster, told } = await write(seed);

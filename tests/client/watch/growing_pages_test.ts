@@ -5,7 +5,6 @@ import { type Kv, KvError, type ListOptions, put, type SocketLike } from "@raftk
 import { VirtualWebSocket } from "../../../sim/nodes/world/web_socket.ts";
 import { TRANSPORTS } from "../../support/client/fake_network.ts";
 import {
-  storeTest,
   type VirtualProgram,
   type VirtualStore,
   withStore,
@@ -43,84 +42,99 @@ function recordLimits({ kv }: VirtualProgram): (number | undefined)[] {
   return limits;
 }
 
-storeTest("pages grow after the first, unless the program has chosen a size", async (store) => {
-  const keys = await fill(store, [100, 100, 100]);
-  const program = store.program();
-  const limits = recordLimits(program);
-  assertEquals(await keysOf(program.kv), keys);
-  assertEquals(limits.splice(0), [undefined, 200]);
-  assertEquals(await keysOf(program.kv, { reverse: true }), keys.toReversed());
-  assertEquals(limits.splice(0), [undefined, 200]);
-  assertEquals((await keysOf(program.kv.namespace("app"))).length, keys.length);
-  assertEquals(limits.splice(0), [undefined, 200]);
-  for (const chosen of [{ pageSize: 120 }, { limit: 120 }]) {
-    assertEquals(await keysOf(program.kv, chosen), keys);
-    assertEquals(limits.splice(0), [120, 120, 120]);
-  }
-});
+Deno.test("pages grow after the first, unless the program has chosen a size", () =>
+  withStore(async (store) => {
+    const keys = await fill(store, [100, 100, 100]);
+    const program = store.program();
+    const limits = recordLimits(program);
+    assertEquals(await keysOf(program.kv), keys);
+    assertEquals(limits.splice(0), [undefined, 200]);
+    assertEquals(await keysOf(program.kv, { reverse: true }), keys.toReversed());
+    assertEquals(limits.splice(0), [undefined, 200]);
+    assertEquals((await keysOf(program.kv.namespace("app"))).length, keys.length);
+    assertEquals(limits.splice(0), [undefined, 200]);
+    for (const chosen of [{ pageSize: 120 }, { limit: 120 }]) {
+      assertEquals(await keysOf(program.kv, chosen), keys);
+      assertEquals(limits.splice(0), [120, 120, 120]);
+    }
+  }));
 
-storeTest("the timeout of the client or the list decides whether a link is slow", async (store) => {
-  await fill(store, [100, 100]);
-  const program = store.program({ timeoutMs: 1_000 });
-  const limits = recordLimits(program);
-  store.site.network.throttle(program.process.address, 20_000_000);
-  await keysOf(program.kv);
-  assertEquals(limits.splice(0), [undefined, undefined]);
-  await keysOf(program.kv, { timeoutMs: 10_000 });
-  assertEquals(limits.splice(0), [undefined, 200]);
-  store.site.network.throttle(program.process.address, SLOW_BITS_PER_SECOND);
-  await keysOf(program.kv, { timeoutMs: Infinity });
-  assertEquals(limits.splice(0), [undefined, undefined]);
-});
+Deno.test("the timeout of the client or the list decides whether a link is slow", () =>
+  withStore(async (store) => {
+    await fill(store, [100, 100]);
+    const program = store.program({ timeoutMs: 1_000 });
+    const limits = recordLimits(program);
+    store.site.network.throttle(program.process.address, 20_000_000);
+    await keysOf(program.kv);
+    assertEquals(limits.splice(0), [undefined, undefined]);
+    await keysOf(program.kv, { timeoutMs: 10_000 });
+    assertEquals(limits.splice(0), [undefined, 200]);
+    store.site.network.throttle(program.process.address, SLOW_BITS_PER_SECOND);
+    await keysOf(program.kv, { timeoutMs: Infinity });
+    assertEquals(limits.splice(0), [undefined, undefined]);
+  }));
 
-storeTest("a list fails in an outage, after one large page and one small one", async (store) => {
-  await fill(store, [100, 100]);
-  const program = store.program();
-  const limits = recordLimits(program);
-  const entries = program.kv.list();
-  await entries.next();
-  store.stop();
-  const { code } = await assertRejects(() => Array.fromAsync(entries), KvError);
-  assertEquals([code, limits], ["timeout", [undefined, 200, undefined]]);
-});
+Deno.test("a list fails in an outage, after one large page and one small one", () =>
+  withStore(async (store) => {
+    await fill(store, [100, 100]);
+    const program = store.program();
+    const limits = recordLimits(program);
+    const entries = program.kv.list();
+    await entries.next();
+    store.stop();
+    const { code } = await assertRejects(() => Array.fromAsync(entries), KvError);
+    assertEquals([code, limits], ["timeout", [undefined, 200, undefined]]);
+  }));
 
 for (const transport of TRANSPORTS) {
-  heavy.test(`${transport}: pages stay small on a slow link, even after small values`, () =>
-    withStore(async (store) => {
-      const keys = await fill(store, SMALL_THEN_LARGE);
-      const program = store.program({}, transport);
-      const limits = recordLimits(program);
-      store.site.network.throttle(program.process.address, SLOW_BITS_PER_SECOND);
-      assertEquals(await keysOf(program.kv), keys);
-      assertEquals(limits, SMALL_THEN_LARGE.map(() => undefined));
-    }));
+  Deno.test(
+    `${transport}: pages stay small on a slow link, even after small values`,
+    heavy,
+    () =>
+      withStore(async (store) => {
+        const keys = await fill(store, SMALL_THEN_LARGE);
+        const program = store.program({}, transport);
+        const limits = recordLimits(program);
+        store.site.network.throttle(program.process.address, SLOW_BITS_PER_SECOND);
+        assertEquals(await keysOf(program.kv), keys);
+        assertEquals(limits, SMALL_THEN_LARGE.map(() => undefined));
+      }),
+  );
 
-  heavy.test(`${transport}: a list outlasts a link that turns slow as the values turn large`, () =>
-    withStore(async (store) => {
-      const keys = await fill(store, SMALL_THEN_LARGE);
-      const program = store.program({}, transport);
-      await program.kv.count();
-      const limits = recordLimits(program);
-      const entries = program.kv.list();
-      await entries.next();
-      store.site.network.throttle(program.process.address, SLOW_BITS_PER_SECOND);
-      assertEquals(await Array.fromAsync(entries, ({ key }) => key), keys.slice(1));
-      assertEquals(limits.filter(Boolean), [200]);
-    }));
+  Deno.test(
+    `${transport}: a list outlasts a link that turns slow as the values turn large`,
+    heavy,
+    () =>
+      withStore(async (store) => {
+        const keys = await fill(store, SMALL_THEN_LARGE);
+        const program = store.program({}, transport);
+        await program.kv.count();
+        const limits = recordLimits(program);
+        const entries = program.kv.list();
+        await entries.next();
+        store.site.network.throttle(program.process.address, SLOW_BITS_PER_SECOND);
+        assertEquals(await Array.fromAsync(entries, ({ key }) => key), keys.slice(1));
+        assertEquals(limits.filter(Boolean), [200]);
+      }),
+  );
 
-  heavy.test(`${transport}: a list outlasts a link that turns slow after its pages have grown`, () =>
-    withStore(async (store) => {
-      const keys = await fill(store, [100, 100, 100, ...Array(11).fill(1_000)]);
-      const program = store.program({}, transport);
-      await program.kv.count();
-      const listed: string[] = [];
-      for await (const { key } of program.kv.list()) {
-        if (listed.push(key) === 700) {
-          store.site.network.throttle(program.process.address, SLOW_BITS_PER_SECOND);
+  Deno.test(
+    `${transport}: a list outlasts a link that turns slow after its pages have grown`,
+    heavy,
+    () =>
+      withStore(async (store) => {
+        const keys = await fill(store, [100, 100, 100, ...Array(11).fill(1_000)]);
+        const program = store.program({}, transport);
+        await program.kv.count();
+        const listed: string[] = [];
+        for await (const { key } of program.kv.list()) {
+          if (listed.push(key) === 700) {
+            store.site.network.throttle(program.process.address, SLOW_BITS_PER_SECOND);
+          }
         }
-      }
-      assertEquals(listed, keys);
-    }));
+        assertEquals(listed, keys);
+      }),
+  );
 }
 
 /** Adds the events without data by which the client's own socket reports the parts of a message. */
@@ -138,27 +152,31 @@ function reportingParts(socket: VirtualWebSocket): SocketLike {
   };
 }
 
-heavy.test("a small page waits for the rest of a large one that has timed out", () =>
-  withStore(async (store) => {
-    const keys = await fill(store, [...Array(15).fill(10), ...Array(10).fill(1_000)]);
-    const { network } = store.site;
-    const program: VirtualProgram = store.program({
-      webSocket: (url, protocol) =>
-        reportingParts(new VirtualWebSocket(network, program.process, { url, protocol })),
-    });
-    await program.kv.count();
-    const limits = recordLimits(program);
-    const listed: string[] = [];
-    for await (const { key } of program.kv.list()) {
-      if (listed.push(key) === 1_500) {
-        network.throttle(program.process.address, SLOW_BITS_PER_SECOND);
+Deno.test(
+  "a small page waits for the rest of a large one that has timed out",
+  heavy,
+  () =>
+    withStore(async (store) => {
+      const keys = await fill(store, [...Array(15).fill(10), ...Array(10).fill(1_000)]);
+      const { network } = store.site;
+      const program: VirtualProgram = store.program({
+        webSocket: (url, protocol) =>
+          reportingParts(new VirtualWebSocket(network, program.process, { url, protocol })),
+      });
+      await program.kv.count();
+      const limits = recordLimits(program);
+      const listed: string[] = [];
+      for await (const { key } of program.kv.list()) {
+        if (listed.push(key) === 1_500) {
+          network.throttle(program.process.address, SLOW_BITS_PER_SECOND);
+        }
       }
-    }
-    assertEquals(listed, keys);
-    assertEquals(limits.filter(Boolean), [200, 400, 800, 1_000]);
-  }));
+      assertEquals(listed, keys);
+      assertEquals(limits.filter(Boolean), [200, 400, 800, 1_000]);
+    }),
+);
 
-heavy.test("pages double until they are full", () =>
+Deno.test("pages double until they are full", heavy, () =>
   withStore(async (store) => {
     const keys = await fill(store, Array(26).fill(100));
     const program = store.program();
@@ -167,15 +185,16 @@ heavy.test("pages double until they are full", () =>
     assertEquals(limits, [undefined, 200, 400, 800, 1_000, 1_000]);
   }));
 
-storeTest("after a large page has timed out, small ones go on at its revision", async (store) => {
-  const keys = await fill(store, [100, 100, 100, 100]);
-  const program = store.program();
-  const limits = recordLimits(program);
-  const entries = program.kv.list();
-  await entries.next();
-  await program.kv.delete(keys.at(-1)!);
-  program.intercept = (_, send) =>
-    limits.at(-1) === undefined ? send() : Promise.resolve(new Response(null, { status: 504 }));
-  assertEquals(await Array.fromAsync(entries, ({ key }) => key), keys.slice(1));
-  assertEquals(limits, [undefined, 200, undefined, undefined, undefined]);
-});
+Deno.test("after a large page has timed out, small ones go on at its revision", () =>
+  withStore(async (store) => {
+    const keys = await fill(store, [100, 100, 100, 100]);
+    const program = store.program();
+    const limits = recordLimits(program);
+    const entries = program.kv.list();
+    await entries.next();
+    await program.kv.delete(keys.at(-1)!);
+    program.intercept = (_, send) =>
+      limits.at(-1) === undefined ? send() : Promise.resolve(new Response(null, { status: 504 }));
+    assertEquals(await Array.fromAsync(entries, ({ key }) => key), keys.slice(1));
+    assertEquals(limits, [undefined, 200, undefined, undefined, undefined]);
+  }));

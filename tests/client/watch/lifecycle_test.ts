@@ -4,7 +4,7 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { type ConnectedClient, KvError, type MirrorOptions } from "@raftkv/client";
 import { heavy } from "../../support/heavy.ts";
 import { FakeNetwork, TRANSPORTS } from "../../support/client/fake_network.ts";
-import { storeTest, withStore } from "../../support/client/virtual_store.ts";
+import { withStore } from "../../support/client/virtual_store.ts";
 
 type Open = (kv: ConnectedClient, options?: MirrorOptions) => Promise<unknown>;
 
@@ -22,30 +22,35 @@ function captureWarnings(): string[] & Disposable {
 }
 
 for (const [name, open] of Object.entries(CALLS)) {
-  storeTest(`a ${name} that times out names the cause, and leaves nothing`, async (store) => {
-    store.stop();
-    const { kv, requests, timers } = store.program();
-    await assertRejects(() => open(kv, { timeoutMs: NaN }), RangeError);
-    const { code, message } = await assertRejects(() => open(kv, { timeoutMs: 2_000 }), KvError);
-    assertEquals(code, "timeout");
-    assertMatch(message, /of "a" after 2000 ms \(.*refused/i);
-    requests.length = 0;
-    store.start();
-    await store.pass(5_000);
-    assertEquals([requests, timers.size], [[], 0]);
-  });
-
-  heavy.test(`a ${name} leaves a silent node within its timeoutMs`, () =>
+  Deno.test(`a ${name} that times out names the cause, and leaves nothing`, () =>
     withStore(async (store) => {
-      const program = store.program();
-      let count = 0;
-      program.intercept = (request, send) =>
-        /\/v1\/(?:kv|sessions)/.test(request) && ++count === 1
-          ? store.pass(4_000).then(send)
-          : send();
-      await open(program.kv, { timeoutMs: 3_000 });
-      assertEquals([count > 1, program.errors], [true, []]);
-    }, { joiners: 2 }));
+      store.stop();
+      const { kv, requests, timers } = store.program();
+      await assertRejects(() => open(kv, { timeoutMs: NaN }), RangeError);
+      const { code, message } = await assertRejects(() => open(kv, { timeoutMs: 2_000 }), KvError);
+      assertEquals(code, "timeout");
+      assertMatch(message, /of "a" after 2000 ms \(.*refused/i);
+      requests.length = 0;
+      store.start();
+      await store.pass(5_000);
+      assertEquals([requests, timers.size], [[], 0]);
+    }));
+
+  Deno.test(
+    `a ${name} leaves a silent node within its timeoutMs`,
+    heavy,
+    () =>
+      withStore(async (store) => {
+        const program = store.program();
+        let count = 0;
+        program.intercept = (request, send) =>
+          /\/v1\/(?:kv|sessions)/.test(request) && ++count === 1
+            ? store.pass(4_000).then(send)
+            : send();
+        await open(program.kv, { timeoutMs: 3_000 });
+        assertEquals([count > 1, program.errors], [true, []]);
+      }, { joiners: 2 }),
+  );
 
   for (const transport of TRANSPORTS) {
     Deno.test(`a ${name} that times out without a leader says so (${transport})`, async () => {
@@ -75,37 +80,40 @@ for (const [name, open] of Object.entries(CALLS)) {
     for (const kv of clients) await network.time.run(kv.close());
   });
 
-  storeTest(`a ${name} outlives its timeoutMs, and reports a signal's timeout`, async (store) => {
-    const { kv, errors } = store.program();
-    const limit = new AbortController();
-    await open(kv, { timeoutMs: 2_000, signal: limit.signal });
-    await store.pass(3_000);
-    assertEquals(errors, []);
-    limit.abort(new DOMException("Signal timed out", "TimeoutError"));
-    assertMatch(errors.join("\n"), /^Error: Closed the \w+ of "a": .* use timeoutMs$/);
-  });
+  Deno.test(`a ${name} outlives its timeoutMs, and reports a signal's timeout`, () =>
+    withStore(async (store) => {
+      const { kv, errors } = store.program();
+      const limit = new AbortController();
+      await open(kv, { timeoutMs: 2_000, signal: limit.signal });
+      await store.pass(3_000);
+      assertEquals(errors, []);
+      limit.abort(new DOMException("Signal timed out", "TimeoutError"));
+      assertMatch(errors.join("\n"), /^Error: Closed the \w+ of "a": .* use timeoutMs$/);
+    }));
 }
 
-storeTest(
+Deno.test(
   "a registration that times out revokes a key whose write got no response",
-  async (store) => {
-    const program = store.program();
-    program.intercept = async (request, send) => {
-      const response = await send();
-      if (request.startsWith("PUT")) await store.pass(3_000);
-      return response;
-    };
-    const registering = program.kv.register("a", 1, { ttl: 600, timeoutMs: 2_000 });
-    const { kv } = store.program();
-    await store.until(async () => await kv.get("a") !== null);
-    await assertRejects(() => registering, KvError, "Gave up");
-    assertEquals(await kv.get("a"), null);
-  },
+  () =>
+    withStore(async (store) => {
+      const program = store.program();
+      program.intercept = async (request, send) => {
+        const response = await send();
+        if (request.startsWith("PUT")) await store.pass(3_000);
+        return response;
+      };
+      const registering = program.kv.register("a", 1, { ttl: 600, timeoutMs: 2_000 });
+      const { kv } = store.program();
+      await store.until(async () => await kv.get("a") !== null);
+      await assertRejects(() => registering, KvError, "Gave up");
+      assertEquals(await kv.get("a"), null);
+    }),
 );
 
-storeTest("a registration that times out at a foreign key says so", async (store) => {
-  const { kv } = store.program();
-  await kv.put("a", "foreign");
-  await assertRejects(() => kv.register("a", 1, { timeoutMs: 2_000 }), KvError, "Somebody else");
-  assertEquals(await Array.fromAsync(kv.leases()), []);
-});
+Deno.test("a registration that times out at a foreign key says so", () =>
+  withStore(async (store) => {
+    const { kv } = store.program();
+    await kv.put("a", "foreign");
+    await assertRejects(() => kv.register("a", 1, { timeoutMs: 2_000 }), KvError, "Somebody else");
+    assertEquals(await Array.fromAsync(kv.leases()), []);
+  }));

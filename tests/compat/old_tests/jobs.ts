@@ -12,7 +12,7 @@ import type { Release } from "./releases.ts";
 import { type Checkout, workspaceOf, writeWorkspace } from "./workspace.ts";
 
 /** The product may be an earlier commit, whose deno.json grants tests nothing. */
-const TEST_FLAGS = ["-Aq", "--unstable-kv", "--no-check"];
+const TEST_FLAGS = ["-A", "--unstable-kv", "--no-check"];
 
 /** Only some of a folder's files are selected. */
 const PARTS_PER_JOB = 3;

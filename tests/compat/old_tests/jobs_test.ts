@@ -12,9 +12,9 @@ import { LAST_RELEASES, unpackLastReleases, unpackNewestRelease } from "./releas
 import { borrowedModulesOf, comesFromRelease, selectTests } from "./selection.ts";
 import { readCheckout } from "./workspace.ts";
 
-const { test } = needs(...LAST_RELEASES.map(historyOf));
+const NEEDS = needs(...LAST_RELEASES.map(historyOf));
 
-test("the rule selects as many files as when the release was recorded", () => {
+Deno.test("[system] the rule selects as many files as when the release was recorded", NEEDS, () => {
   using directory = new TemporaryDirectory();
   const releases = unpackLastReleases(directory.path);
   const counts = releases.map(({ commit, tests }) => [commit, tests.length]);
@@ -24,7 +24,7 @@ test("the rule selects as many files as when the release was recorded", () => {
   assertEquals(alone, tests, "the gate, which unpacks only the newest release, selects the same");
 });
 
-test("old tests judge the product that they are given", async (t) => {
+Deno.test("[system] old tests judge the product that they are given", NEEDS, async (t) => {
   using directory = new TemporaryDirectory();
   const last = unpackNewestRelease(directory.path);
   // The examples would bring all packages into the type check.
@@ -79,8 +79,9 @@ test("old tests judge the product that they are given", async (t) => {
   });
 });
 
-needs(BEFORE_RELEASE).test(
-  "a release with the layout of the working tree runs its tests",
+Deno.test(
+  "[system] a release with the layout of the working tree runs its tests",
+  needs(BEFORE_RELEASE),
   async () => {
     using directory = new TemporaryDirectory();
     const product = readCheckout(CHECKOUT);

@@ -1,7 +1,6 @@
 // Test code that has another place than in one of the last two releases. A row can go when
 // neither of them has its old path.
 
-import { dirname, join } from "node:path/posix";
 import type { Tree } from "../../../tools/tidy/tree.ts";
 
 /** Today's folder of the harness. */
@@ -75,31 +74,4 @@ export function movedPath(path: string): string {
 /** Returns the path in a tree of any age for one of today's, or that path if the tree lacks the file. */
 export function pathIn(tree: Tree, today: string): string {
   return tree.keys().find((path) => movedPath(path) === today) ?? today;
-}
-
-/** Whether a file of a release differs from today's only in the listed paths, and in `heavy`. */
-export function isUnchanged(
-  path: string,
-  { release, today }: { readonly release: Tree; readonly today: Tree },
-): boolean {
-  const moved = movedPath(path);
-  const [before, now] = [release.get(path), today.get(moved)];
-  if (before === now) return true;
-  if (before === undefined || now === undefined || !path.endsWith(".ts")) return false;
-  return normalize(path, before) === normalize(moved, now);
-}
-
-/** Gives each relative path and each declaration of a test in a module one spelling. */
-function normalize(path: string, text: string): string {
-  return text
-    // The gate runs a heavy test like any other.
-    .replace(/^import \{ heavy \} from "[./\w]+";\n/m, "")
-    .replace(/\bheavy(?=\.test\(| : slow)/g, "Deno")
-    .replace(/"(\.\.?\/[^"\n]*)"/g, (_, target) => `"${movedPath(join(dirname(path), target))}"`)
-    // After a new path, the formatter may wrap an import.
-    .replace(/^import \{([^{}]*)\}/gm, (_, names) => `import {${itemsOf(names)}}`);
-}
-
-function itemsOf(list: string): string[] {
-  return list.replace(/\s/g, "").split(",").filter((item) => item !== "");
 }

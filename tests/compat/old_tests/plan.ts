@@ -2,8 +2,8 @@
 
 import type { Tree } from "../../../tools/tidy/tree.ts";
 import { differencesIn } from "./differences.ts";
-import { isUnchanged } from "./moves.ts";
 import type { OldTest } from "./selection.ts";
+import { isUnchanged } from "./unchanged.ts";
 
 /** The tests of a file that run. `quick` leaves out those declared with `slow` or `needs`. */
 export type Extent = "none" | "quick" | "all";

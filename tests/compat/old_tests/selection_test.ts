@@ -1,6 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { RELEASES } from "../release.ts";
 import { unlessCoveredBy } from "./plan.ts";
+import { REDECLARED } from "./redeclared.ts";
 import { checkListedFiles } from "./releases.ts";
 import { borrowedModulesOf, selectTests } from "./selection.ts";
 
@@ -81,9 +82,24 @@ Deno.test("the gate repeats no old test because it is now declared heavy", () =>
     const text = `import { heavy } from "../support/heavy.ts";\n${test}`;
     return unlessCoveredBy(new Map([[path, text]]))({ path, sources: [path] }, release);
   };
-  assertEquals(extentWith('heavy.test("a", run);'), "none");
-  assertEquals(extentWith('heavy.test("a", other);'), "quick");
-  assertEquals(extentWith('slow.test("a", run);'), "quick");
+  assertEquals(extentWith('Deno.test("a", heavy, run);'), "none");
+  assertEquals(extentWith('Deno.test("a", heavy, other);'), "quick");
+  assertEquals(extentWith('Deno.test("[system] a", slow, run);'), "quick");
+});
+
+Deno.test("the gate repeats an old test for a new body or need, but not for a new name or form", () => {
+  const path = "tests/cli/a_test.ts";
+  const tree = new Map([[path, 'needs(historyOf(A), "jq").test("a", () => run("b c"));']]);
+  const extentWith = (needed: string, body: string, file = path) => {
+    const text = `Deno.test(\n  "[system] new",\n  needs(${needed}),\n  () => ${body},\n);`;
+    const release = { commit: RELEASES.at(-1)!, tree: new Map([[file, tree.get(path)!]]) };
+    return unlessCoveredBy(new Map([[file, text]]))({ path, sources: [file] }, release);
+  };
+  assertEquals(extentWith('historyOf(A), "jq"', 'run("b c")'), "none");
+  assertEquals(extentWith('historyOf(A), "jq"', 'run("bc")'), "quick");
+  assertEquals(extentWith('historyOf(A), "jq", BEFORE_RELEASE', 'run("b c")'), "quick");
+  const [listed = path] = Object.keys(REDECLARED);
+  assertEquals(extentWith('historyOf(A), "jq"', "other()", listed), "quick");
 });
 
 Deno.test("a difference must name a selected file of one of the releases", () => {

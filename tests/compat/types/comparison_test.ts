@@ -61,20 +61,24 @@ const CASES: readonly (readonly [string, ...string[]])[] = [
   ["const a = unresolved()", "read a"],
 ];
 
-slow.test("the comparison finds exactly the changes that break a program", async () => {
-  const manifest = JSON.stringify({ name: "@raftkv/case", exports: "./mod.ts" });
-  const sources = CASES.flatMap(([code]) =>
-    ["$1", "$2"].map((side) => code.replace(/«(.*?)→(.*?)»/g, side))
-  );
-  const compilation = await compile(
-    sources.map((code) => new Map([["deno.json", manifest], ["mod.ts", `export ${code}`]])),
-  );
-  const found = CASES.map(([code], at) => {
-    const apis = { old: compilation.apis[2 * at]!, now: compilation.apis[2 * at + 1]! };
-    return [
-      code,
-      ...misfitsOf(compilation, apis).map(({ use, place }) => `${use} ${place}`).sort(),
-    ] as const;
-  });
-  assertEquals(found, CASES);
-});
+Deno.test(
+  "[system] the comparison finds exactly the changes that break a program",
+  slow,
+  async () => {
+    const manifest = JSON.stringify({ name: "@raftkv/case", exports: "./mod.ts" });
+    const sources = CASES.flatMap(([code]) =>
+      ["$1", "$2"].map((side) => code.replace(/«(.*?)→(.*?)»/g, side))
+    );
+    const compilation = await compile(
+      sources.map((code) => new Map([["deno.json", manifest], ["mod.ts", `export ${code}`]])),
+    );
+    const found = CASES.map(([code], at) => {
+      const apis = { old: compilation.apis[2 * at]!, now: compilation.apis[2 * at + 1]! };
+      return [
+        code,
+        ...misfitsOf(compilation, apis).map(({ use, place }) => `${use} ${place}`).sort(),
+      ] as const;
+    });
+    assertEquals(found, CASES);
+  },
+);

@@ -96,7 +96,7 @@ Deno.test("UTF-8 of each code point is what the platform writes, and comes back"
   }
 });
 
-heavy.test("UTF-8 is refused exactly where the platform refuses it", () => {
+Deno.test("UTF-8 is refused exactly where the platform refuses it", heavy, () => {
   const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
   const edges = [0x00, 0x7f, 0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbf, 0xc0, 0xc1, 0xc2, 0xdf];
   edges.push(0xe0, 0xe1, 0xed, 0xee, 0xef, 0xf0, 0xf1, 0xf4, 0xf5, 0xf8, 0xff);

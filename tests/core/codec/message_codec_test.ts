@@ -15,7 +15,7 @@ Deno.test("every message is decoded as it was encoded", () => {
   }
 });
 
-heavy.test("a message cut short anywhere, or lengthened, is malformed", () => {
+Deno.test("a message cut short anywhere, or lengthened, is malformed", heavy, () => {
   const draw = new Draw(pcg32(2));
   for (const make of Object.values(MAKERS)) {
     for (let i = 0; i < 20; i++) {
@@ -30,7 +30,7 @@ heavy.test("a message cut short anywhere, or lengthened, is malformed", () => {
   }
 });
 
-heavy.test("random bytes after a valid header never make the decoder throw", () => {
+Deno.test("random bytes after a valid header never make the decoder throw", heavy, () => {
   const draw = new Draw(pcg32(3));
   for (let i = 0; i < 30_000; i++) {
     const bytes = draw.bytes(80);
@@ -39,7 +39,7 @@ heavy.test("random bytes after a valid header never make the decoder throw", () 
   }
 });
 
-heavy.test("a decoded message has one encoding only", () => {
+Deno.test("a decoded message has one encoding only", heavy, () => {
   const draw = new Draw(pcg32(4));
   let accepted = 0;
   for (let i = 0; i < 30_000; i++) {

@@ -127,17 +127,21 @@ Deno.test("an object that is wider than its line is broken, and numbers fill the
   );
 });
 
-heavy.test("V8 reads back exactly the value that it wrote, after it is printed and parsed", () => {
-  const columns = fc.constantFrom({}, { columns: 20 });
-  const serializer = fc.constantFrom(v8Of, serialize);
-  fc.assert(
-    fc.property(VALUE, serializer, columns, (value, serializer, options) => {
-      const text = printValue(opaque(serializer(value)), options)!;
-      assertEquals(describe(read(parseValue(text))), describe(deserialize(v8Of(value))), text);
-    }),
-    { numRuns: 500 },
-  );
-});
+Deno.test(
+  "V8 reads back exactly the value that it wrote, after it is printed and parsed",
+  heavy,
+  () => {
+    const columns = fc.constantFrom({}, { columns: 20 });
+    const serializer = fc.constantFrom(v8Of, serialize);
+    fc.assert(
+      fc.property(VALUE, serializer, columns, (value, serializer, options) => {
+        const text = printValue(opaque(serializer(value)), options)!;
+        assertEquals(describe(read(parseValue(text))), describe(deserialize(v8Of(value))), text);
+      }),
+      { numRuns: 500 },
+    );
+  },
+);
 
 Deno.test("Node's forms are rewritten to those that V8 alone reads", () => {
   const rewritten = (v8: Uint8Array) => {

@@ -11,7 +11,7 @@ import { heavy } from "../../support/heavy.ts";
 
 const KEYS = 20_000;
 
-heavy.test("mostly empty blocks are compacted, and all records remain", () => {
+Deno.test("mostly empty blocks are compacted, and all records remain", heavy, () => {
   const store = new Overwritten();
   for (let i = 0; i < 8 * KEYS; i++) store.overwrite();
   const { arena } = store;
@@ -20,15 +20,19 @@ heavy.test("mostly empty blocks are compacted, and all records remain", () => {
   store.assertWhole();
 });
 
-heavy.test("a block with few records is compacted, although most of the memory is in use", () => {
-  const store = new Overwritten({ keys: 4_000, revisionsKept: 40_000 });
-  for (let i = 0; i < 100_000; i++) store.overwrite();
-  const { arena } = store;
-  assert(arena.capacityBytes < 1.35 * arena.liveBytes, `${arena.capacityBytes} bytes`);
-  store.assertWhole();
-});
+Deno.test(
+  "a block with few records is compacted, although most of the memory is in use",
+  heavy,
+  () => {
+    const store = new Overwritten({ keys: 4_000, revisionsKept: 40_000 });
+    for (let i = 0; i < 100_000; i++) store.overwrite();
+    const { arena } = store;
+    assert(arena.capacityBytes < 1.35 * arena.liveBytes, `${arena.capacityBytes} bytes`);
+    store.assertWhole();
+  },
+);
 
-heavy.test("a view taken before records were moved shows all of them", () => {
+Deno.test("a view taken before records were moved shows all of them", heavy, () => {
   const store = new Overwritten();
   for (let i = 0; i < 3 * KEYS; i++) store.overwrite();
   const [records, history] = [store.records.view(), store.history.view()];

@@ -24,24 +24,28 @@ Deno.test("bytes stay as they were written, in memory that follows what counts",
   assert(arena.capacityBytes <= 1_048_576);
 });
 
-heavy.test("a view still reads its records after they are freed and their memory is reused", () => {
-  const random = pcg32(2);
-  const arena = new Arena();
-  const seen: { readonly view: ArenaReader; readonly held: readonly Written[] }[] = [];
-  // Enough for blocks of the size that is used again.
-  const lasting = Array.from({ length: 40_000 }, () => write(arena, random));
-  let held: Written[] = [];
-  for (let round = 0; round < 6; round++) {
-    for (let i = 0; i < 15_000; i++) held.push(write(arena, random));
-    seen.push({ view: arena.view(), held });
-    for (const one of held) free(arena, one);
-    held = [];
-  }
-  for (const { view, held } of seen) for (const one of held) assertHeld(view, one);
-  for (const one of lasting) assertHeld(arena, one);
-});
+Deno.test(
+  "a view still reads its records after they are freed and their memory is reused",
+  heavy,
+  () => {
+    const random = pcg32(2);
+    const arena = new Arena();
+    const seen: { readonly view: ArenaReader; readonly held: readonly Written[] }[] = [];
+    // Enough for blocks of the size that is used again.
+    const lasting = Array.from({ length: 40_000 }, () => write(arena, random));
+    let held: Written[] = [];
+    for (let round = 0; round < 6; round++) {
+      for (let i = 0; i < 15_000; i++) held.push(write(arena, random));
+      seen.push({ view: arena.view(), held });
+      for (const one of held) free(arena, one);
+      held = [];
+    }
+    for (const { view, held } of seen) for (const one of held) assertHeld(view, one);
+    for (const one of lasting) assertHeld(arena, one);
+  },
+);
 
-heavy.test("memory that no view can read is used again", () => {
+Deno.test("memory that no view can read is used again", heavy, () => {
   const random = pcg32(3);
   const arena = new Arena();
   const held = Array.from({ length: 40_000 }, () => write(arena, random));

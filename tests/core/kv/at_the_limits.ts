@@ -175,24 +175,24 @@ export const REFUSING_LIMITS = {
 /** All versions of the state. */
 export const VERSIONS: readonly number[] = times(STATE_VERSIONS.latest, (at) => at + 1);
 
-/** Registers a test for each limit by itself. */
-export function testEachLimit(version: number): void {
-  for (const [name, [limit, use]] of Object.entries(REFUSING_LIMITS)) {
-    Deno.test(`version ${version} restores a state below, at and above the limit of ${name}`, () => {
-      for (const size of [limit - 1, limit, limit + 1]) {
-        const store = new Subject(version);
-        store.once = { session: store.session, sequence: 1 };
-        assertEquals(use(store, size).kind, size > limit ? "refused" : "committed");
-        store.restart();
-      }
-    });
+/** The names of all limits. */
+export const LIMIT_NAMES = Object.keys(REFUSING_LIMITS) as (keyof typeof REFUSING_LIMITS)[];
+
+/** Checks one limit by itself: below it, at it and above it, each time with a restart. */
+export function checkLimit(name: keyof typeof REFUSING_LIMITS, version: number): void {
+  const [limit, use] = REFUSING_LIMITS[name];
+  for (const size of [limit - 1, limit, limit + 1]) {
+    const store = new Subject(version);
+    store.once = { session: store.session, sequence: 1 };
+    assertEquals(use(store, size).kind, size > limit ? "refused" : "committed");
+    store.restart();
   }
 }
 
 /** Checks random series of limits, with time, compactions, upgrades and restarts between them. */
 export function checkCombinedLimits(parameters: { seed: number; numRuns: number }): void {
   const step = fc.record({
-    name: fc.constantFrom(...Object.keys(REFUSING_LIMITS) as (keyof typeof REFUSING_LIMITS)[]),
+    name: fc.constantFrom(...LIMIT_NAMES),
     excess: fc.constantFrom(0, -1, 1),
     sequence: fc.constantFrom(null, 1, 2, 64, 65, 66, Number.MAX_SAFE_INTEGER),
     passedMs: fc.constantFrom(0, 1, 1_000, 60_000, LIMITS.sessionIdleMsMax),

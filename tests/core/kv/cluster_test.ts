@@ -32,7 +32,7 @@ function clusterOf(seed: number) {
   return { cluster, machines, ask };
 }
 
-heavy.test("the leader compacts the history, equally on all nodes", () => {
+Deno.test("the leader compacts the history, equally on all nodes", heavy, () => {
   const { cluster, machines, ask } = clusterOf(11);
   for (let minute = 0; minute < 15; minute++) {
     ask({ kind: "commit", operations: [put("a", `${minute}`)] });
@@ -62,33 +62,37 @@ Deno.test("a node that was down during a compaction applies it from the log", ()
   assertEquals([machine.compactRevision, machine.pastSize], [6, 0]);
 });
 
-heavy.test("a lease outlives its leaders, ends within its time and theirs, and ends everywhere", () => {
-  for (let seed = 20; seed < 25; seed++) {
-    const { cluster, machines, ask } = clusterOf(seed);
-    const granted = ask({ kind: "lease_grant", lease: 0, ttlMs: 20_000 });
-    assert(granted.kind === "lease_granted");
-    const { lease } = granted;
-    const grantedAtMs = cluster.queue.nowMs;
-    ask({ kind: "commit", operations: [{ ...put("a", "1"), lease }] });
-    for (let i = 0; i < 3; i++) {
-      const leader = cluster.runUntilLed();
-      cluster.crash(leader);
-      cluster.runFor(3_000);
-      cluster.start(leader);
-      cluster.runFor(1_000);
+Deno.test(
+  "a lease outlives its leaders, ends within its time and theirs, and ends everywhere",
+  heavy,
+  () => {
+    for (let seed = 20; seed < 25; seed++) {
+      const { cluster, machines, ask } = clusterOf(seed);
+      const granted = ask({ kind: "lease_grant", lease: 0, ttlMs: 20_000 });
+      assert(granted.kind === "lease_granted");
+      const { lease } = granted;
+      const grantedAtMs = cluster.queue.nowMs;
+      ask({ kind: "commit", operations: [{ ...put("a", "1"), lease }] });
+      for (let i = 0; i < 3; i++) {
+        const leader = cluster.runUntilLed();
+        cluster.crash(leader);
+        cluster.runFor(3_000);
+        cluster.start(leader);
+        cluster.runFor(1_000);
+      }
+      const holders = () =>
+        cluster.nodes.filter(({ machine }) =>
+          machine instanceof KvStateMachine && machine.get(keyOf("a")) !== undefined
+        ).length;
+      // By the real clock 12 s and a little have passed: nobody may have let go.
+      assertEquals(holders(), 3);
+      cluster.runUntil("the key ends on every node", () => holders() === 0, 60_000);
+      const livedMs = cluster.queue.nowMs - grantedAtMs;
+      // Three elections of at most a few seconds each are not counted.
+      assert(livedMs >= 20_000 && livedMs < 32_000, `${livedMs}`);
+      const renewed = ask({ kind: "lease_keep_alive", lease });
+      assertEquals(renewed, { kind: "refused", reason: "lease_not_found" });
+      assert(machines.size >= 6);
     }
-    const holders = () =>
-      cluster.nodes.filter(({ machine }) =>
-        machine instanceof KvStateMachine && machine.get(keyOf("a")) !== undefined
-      ).length;
-    // By the real clock 12 s and a little have passed: nobody may have let go.
-    assertEquals(holders(), 3);
-    cluster.runUntil("the key ends on every node", () => holders() === 0, 60_000);
-    const livedMs = cluster.queue.nowMs - grantedAtMs;
-    // Three elections of at most a few seconds each are not counted.
-    assert(livedMs >= 20_000 && livedMs < 32_000, `${livedMs}`);
-    const renewed = ask({ kind: "lease_keep_alive", lease });
-    assertEquals(renewed, { kind: "refused", reason: "lease_not_found" });
-    assert(machines.size >= 6);
-  }
-});
+  },
+);

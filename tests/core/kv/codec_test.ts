@@ -18,7 +18,7 @@ import { Draw } from "../codec/random_message.ts";
 import { del, put } from "./apply.ts";
 import { heavy } from "../../support/heavy.ts";
 
-heavy.test("a command comes back from its bytes, and not from fewer or more", () => {
+Deno.test("a command comes back from its bytes, and not from fewer or more", heavy, () => {
   const draw = new Draw(pcg32(21));
   for (let i = 0; i < 300; i++) {
     const command = drawCommand(draw);
@@ -38,21 +38,25 @@ Deno.test("an answer comes back from its bytes, and not from fewer or more", () 
   }
 });
 
-heavy.test("whatever the bytes, a command or an answer decodes, or throws a DecodeError", () => {
-  const draw = new Draw(pcg32(23));
-  for (let i = 0; i < 20_000; i++) {
-    for (const decode of [decodeCommand, decodeResult]) {
-      const bytes = i % 2 === 0 ? draw.bytes(40) : encodeCommand(drawCommand(draw));
-      if (bytes.length > 1) bytes[draw.upTo(bytes.length - 1)] = draw.upTo(255);
-      if (bytes.length > 1 && draw.flag()) bytes.set([1, 1 + draw.upTo(4)]);
-      try {
-        decode(bytes);
-      } catch (error) {
-        if (!(error instanceof DecodeError)) throw error;
+Deno.test(
+  "whatever the bytes, a command or an answer decodes, or throws a DecodeError",
+  heavy,
+  () => {
+    const draw = new Draw(pcg32(23));
+    for (let i = 0; i < 20_000; i++) {
+      for (const decode of [decodeCommand, decodeResult]) {
+        const bytes = i % 2 === 0 ? draw.bytes(40) : encodeCommand(drawCommand(draw));
+        if (bytes.length > 1) bytes[draw.upTo(bytes.length - 1)] = draw.upTo(255);
+        if (bytes.length > 1 && draw.flag()) bytes.set([1, 1 + draw.upTo(4)]);
+        try {
+          decode(bytes);
+        } catch (error) {
+          if (!(error instanceof DecodeError)) throw error;
+        }
       }
     }
-  }
-});
+  },
+);
 
 Deno.test("a commit over a limit by one is refused, at the limit it is not", () => {
   const key = (size: number) => keyFromBytes(new Uint8Array(size));

@@ -34,7 +34,7 @@ Deno.test("a store from a snapshot has the hash of its source, in another layout
   assertEquals(hashOf(restored(snapshotBytes(machine))), hashOf(machine));
 });
 
-heavy.test("the sweep of compacted history does not change the hash", () => {
+Deno.test("the sweep of compacted history does not change the hash", heavy, () => {
   const { machine, log } = sample(10_000);
   log.apply(machine, { kind: "compact", revision: machine.revision });
   assert(machine.pastSize > 0);

@@ -17,6 +17,7 @@ import { slow } from "../../support/needs.ts";
 import { Subject } from "./at_the_limits.ts";
 import { grant, only, put, range, txn, under } from "./etcd_commands.ts";
 import { heavy } from "../../support/heavy.ts";
+import { quick } from "../../support/test_options.ts";
 
 /** A limit, and the command that uses `size` of it. */
 type Limit = readonly [number, (store: Subject, size: number) => Command];
@@ -82,24 +83,28 @@ const SLOW: Record<string, Limit> = {
   ],
 };
 
-for (const [limits, runner] of [[QUICK, Deno], [SLOW, slow]] as const) {
+for (const [limits, options] of [[QUICK, quick], [SLOW, slow]] as const) {
   for (const [name, [limit, use]] of Object.entries(limits)) {
-    runner.test(`etcd's commands are restored at the limit of ${name}, and refused above it`, () => {
-      for (const size of [limit, limit + 1]) {
-        const store = new Subject(STATE_VERSIONS.etcd);
-        const command = use(store, size);
-        const { revision, size: keys } = store.machine;
-        assertEquals(store.apply(command).kind === "refused", size > limit);
-        if (size > limit) {
-          assertEquals([store.machine.revision, store.machine.size], [revision, keys]);
+    Deno.test(
+      options.prefix + `etcd's commands are restored at the limit of ${name}, and refused above it`,
+      options,
+      () => {
+        for (const size of [limit, limit + 1]) {
+          const store = new Subject(STATE_VERSIONS.etcd);
+          const command = use(store, size);
+          const { revision, size: keys } = store.machine;
+          assertEquals(store.apply(command).kind === "refused", size > limit);
+          if (size > limit) {
+            assertEquals([store.machine.revision, store.machine.size], [revision, keys]);
+          }
+          store.restart();
         }
-        store.restart();
-      }
-    });
+      },
+    );
   }
 }
 
-heavy.test("a write may not read, sort, compare or copy without bounds", () => {
+Deno.test("a write may not read, sort, compare or copy without bounds", heavy, () => {
   const store = new Subject(STATE_VERSIONS.etcd);
   store.apply(txn(fill(store, 2_000)));
   const large = times(32, (at) => put(`large/${at}`, "v".repeat(1_100_000)));

@@ -110,7 +110,7 @@ for (const { name, via } of WAYS) {
     assertEquals(isReplay(log.apply(machine, increment("key"))), true);
   });
 
-  heavy.test(`the last 65,536 keys are remembered, the oldest goes first, ${name}`, () => {
+  Deno.test(`the last 65,536 keys are remembered, the oldest goes first, ${name}`, heavy, () => {
     const log = new Log();
     let machine = new KvStateMachine();
     const max = LIMITS.idempotencyKeysMax;

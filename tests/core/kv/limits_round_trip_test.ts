@@ -8,18 +8,24 @@ import { joined, put, restored, snapshotBytes } from "./apply.ts";
 import {
   cacheLargestReplies,
   checkCombinedLimits,
+  checkLimit,
+  LIMIT_NAMES,
   Subject,
-  testEachLimit,
 } from "./at_the_limits.ts";
 import { heavy } from "../../support/heavy.ts";
 
-testEachLimit(STATE_VERSIONS.latest);
+for (const name of LIMIT_NAMES) {
+  const version = STATE_VERSIONS.latest;
+  Deno.test(`version ${version} restores a state below, at and above the limit of ${name}`, () => {
+    checkLimit(name, version);
+  });
+}
 
-heavy.test("a state is restored whichever limits it combines", () => {
+Deno.test("a state is restored whichever limits it combines", heavy, () => {
   checkCombinedLimits({ seed: 1, numRuns: 6 });
 });
 
-heavy.test("a frame has at most one large reply of a session", () => {
+Deno.test("a frame has at most one large reply of a session", heavy, () => {
   const store = new Subject(STATE_VERSIONS.latest);
   cacheLargestReplies(store, 3);
   assertLess(store.restart(), FRAME_BYTES + REPLY_BYTES_MAX);

@@ -31,66 +31,77 @@ function storeAfter(...commands: Command[]): [KvStateMachine, Log] {
   return [machine, log];
 }
 
-heavy.test("every part counts at least its real memory, and at most twice as much", async () => {
-  const args = [
-    "run",
-    "--quiet",
-    HEAP_MEASURING_FLAGS,
-    import.meta.resolve("./measure_memory.ts"),
-  ];
-  const { stdout, success } = await new Deno.Command(Deno.execPath(), { args, stderr: "inherit" })
-    .output();
-  assert(success);
-  for (const line of new TextDecoder().decode(stdout).trim().split("\n")) {
-    const { counted, real }: Measured = JSON.parse(line);
-    assertEquals(counted[0], counted[1], line);
-    // The unused end of the arena's last block does not count, and the engine frees code meanwhile.
-    const noiseBytes = 512 * 1_024;
-    assertLessOrEqual(Math.max(...real), counted[0] + noiseBytes, line);
-    assertLessOrEqual(counted[0], 2 * Math.max(...real) + noiseBytes, line);
-  }
-});
+Deno.test(
+  "every part counts at least its real memory, and at most twice as much",
+  heavy,
+  async () => {
+    const args = [
+      "run",
+      "--quiet",
+      HEAP_MEASURING_FLAGS,
+      import.meta.resolve("./measure_memory.ts"),
+    ];
+    const { stdout, success } = await new Deno.Command(Deno.execPath(), { args, stderr: "inherit" })
+      .output();
+    assert(success);
+    for (const line of new TextDecoder().decode(stdout).trim().split("\n")) {
+      const { counted, real }: Measured = JSON.parse(line);
+      assertEquals(counted[0], counted[1], line);
+      // The unused end of the arena's last block does not count, and the engine frees code meanwhile.
+      const noiseBytes = 512 * 1_024;
+      assertLessOrEqual(Math.max(...real), counted[0] + noiseBytes, line);
+      assertLessOrEqual(counted[0], 2 * Math.max(...real) + noiseBytes, line);
+    }
+  },
+);
 
-heavy.test("a store that is restored after every entry counts, evicts and answers like one that is not", () => {
-  const once = fc.oneof(
-    fc.record({
-      session: fc.integer({ min: 1, max: 2 }),
-      sequence: fc.integer({ min: 1, max: 150 }),
-    }),
-    fc.record({ idempotencyKey: fc.constantFrom("a", "b", "c") }),
-  );
-  const commit = fc.tuple(someBranches, once).map(([txn, once]): Command => ({
-    kind: "commit",
-    ...txn,
-    once,
-  }));
-  const names = Array.from({ length: 100 }, (_, at) => `${at}`);
-  const other = fc.constantFrom<Command | "compact">(
-    VERSION_3,
-    quotaOf(4_000),
-    quotaOf(28_000),
-    "compact",
-    { kind: "auth", change: { kind: "settings", enabled: null, audit: true } },
-    { kind: "commit", operations: names.map((name) => ({ ...put(name, "v"), ttlMs: 5 })) },
-    { kind: "commit", operations: names.map(del) },
-  );
-  fc.assert(
-    fc.property(fc.array(fc.oneof(commit, other), { minLength: 30, maxLength: 30 }), (commands) => {
-      const [machine, log] = storeAfter({ kind: "open_session" }, { kind: "open_session" });
-      let [copy, copyLog] = storeAfter({ kind: "open_session" }, { kind: "open_session" });
-      for (const each of commands) {
-        const command: Command = each === "compact"
-          ? { kind: each, revision: machine.revision }
-          : each;
-        copyLog.timeMs = ++log.timeMs;
-        assertEquals(copyLog.apply(copy, command), log.apply(machine, command));
-        copy = restored(snapshotBytes(copy));
-        assertEquals(copy.memory, machine.memory);
-      }
-    }),
-    { numRuns: 25 },
-  );
-});
+Deno.test(
+  "a store that is restored after every entry counts, evicts and answers like one that is not",
+  heavy,
+  () => {
+    const once = fc.oneof(
+      fc.record({
+        session: fc.integer({ min: 1, max: 2 }),
+        sequence: fc.integer({ min: 1, max: 150 }),
+      }),
+      fc.record({ idempotencyKey: fc.constantFrom("a", "b", "c") }),
+    );
+    const commit = fc.tuple(someBranches, once).map(([txn, once]): Command => ({
+      kind: "commit",
+      ...txn,
+      once,
+    }));
+    const names = Array.from({ length: 100 }, (_, at) => `${at}`);
+    const other = fc.constantFrom<Command | "compact">(
+      VERSION_3,
+      quotaOf(4_000),
+      quotaOf(28_000),
+      "compact",
+      { kind: "auth", change: { kind: "settings", enabled: null, audit: true } },
+      { kind: "commit", operations: names.map((name) => ({ ...put(name, "v"), ttlMs: 5 })) },
+      { kind: "commit", operations: names.map(del) },
+    );
+    fc.assert(
+      fc.property(
+        fc.array(fc.oneof(commit, other), { minLength: 30, maxLength: 30 }),
+        (commands) => {
+          const [machine, log] = storeAfter({ kind: "open_session" }, { kind: "open_session" });
+          let [copy, copyLog] = storeAfter({ kind: "open_session" }, { kind: "open_session" });
+          for (const each of commands) {
+            const command: Command = each === "compact"
+              ? { kind: each, revision: machine.revision }
+              : each;
+            copyLog.timeMs = ++log.timeMs;
+            assertEquals(copyLog.apply(copy, command), log.apply(machine, command));
+            copy = restored(snapshotBytes(copy));
+            assertEquals(copy.memory, machine.memory);
+          }
+        },
+      ),
+      { numRuns: 25 },
+    );
+  },
+);
 
 Deno.test("replies count their keys and values before version 3, and their memory from then on", () => {
   const keepsFirst = (...commands: Command[]) => {

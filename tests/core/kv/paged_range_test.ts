@@ -30,7 +30,7 @@ function filled(): EtcdReader {
   return machine.view();
 }
 
-heavy.test("pages hold the same records, with any order, limit, filter and revision", () => {
+Deno.test("pages hold the same records, with any order, limit, filter and revision", heavy, () => {
   const reader = filled();
   const filter = { modMin: 10, modMax: 22, createMin: 0, createMax: Infinity };
   const fields = fc.record<Partial<EtcdRange>>({

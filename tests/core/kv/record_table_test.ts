@@ -41,34 +41,38 @@ function assertSame(reader: RecordReader, model: ReadonlyMap<Key, number>, rando
   }
 }
 
-heavy.test("the table and its views answer as sorted lists do, through growth and decline", () => {
-  const random = pcg32(1);
-  const table = new RecordTable(new Arena());
-  const model = new Map<Key, number>();
-  for (let round = 0; round < 12; round++) {
-    const [view, before] = [table.view(), new Map(model)];
-    const putShare = round % 3 === 2 ? 0.01 : 0.9;
-    for (let step = 1; step <= 3 * KEYS; step++) {
-      const key = draw(random);
-      if (random() < putShare) {
-        write(table, key, step);
-        model.set(key, step);
-      } else {
-        table.delete(key);
-        model.delete(key);
+Deno.test(
+  "the table and its views answer as sorted lists do, through growth and decline",
+  heavy,
+  () => {
+    const random = pcg32(1);
+    const table = new RecordTable(new Arena());
+    const model = new Map<Key, number>();
+    for (let round = 0; round < 12; round++) {
+      const [view, before] = [table.view(), new Map(model)];
+      const putShare = round % 3 === 2 ? 0.01 : 0.9;
+      for (let step = 1; step <= 3 * KEYS; step++) {
+        const key = draw(random);
+        if (random() < putShare) {
+          write(table, key, step);
+          model.set(key, step);
+        } else {
+          table.delete(key);
+          model.delete(key);
+        }
       }
+      if (round % 3 === 1) {
+        // A run across many pages with a gap in it, and then keys in no order.
+        const run = [...model.keys()].sort().slice(round - 1, 1_200).filter((_, at) => at !== 500);
+        const doomed = new Set([...run, ...[...model.keys()].slice(0, 50)]);
+        table.deleteAll([...doomed].map((key) => table.get(key)!));
+        for (const key of doomed) model.delete(key);
+      }
+      assertSame(table, model, random);
+      assertSame(view, before, random);
     }
-    if (round % 3 === 1) {
-      // A run across many pages with a gap in it, and then keys in no order.
-      const run = [...model.keys()].sort().slice(round - 1, 1_200).filter((_, at) => at !== 500);
-      const doomed = new Set([...run, ...[...model.keys()].slice(0, 50)]);
-      table.deleteAll([...doomed].map((key) => table.get(key)!));
-      for (const key of doomed) model.delete(key);
-    }
-    assertSame(table, model, random);
-    assertSame(view, before, random);
-  }
-});
+  },
+);
 
 Deno.test("a page that joins the one before it leaves that page as a view has it", () => {
   const table = new RecordTable(new Arena());
@@ -86,12 +90,17 @@ Deno.test("a page that joins the one before it leaves that page as a view has it
   }
 });
 
-heavy.test("the heap of a store grows by a few bytes for each key, in whatever order they come", async () => {
-  const script = import.meta.resolve("./measure_heap.ts");
-  const args = ["run", "--quiet", HEAP_MEASURING_FLAGS, script];
-  const { stdout } = await new Deno.Command(Deno.execPath(), { args, stderr: "inherit" }).output();
-  const bytesPerKey: BytesPerKey = JSON.parse(new TextDecoder().decode(stdout));
-  assertEquals(Object.keys(bytesPerKey), ["ascending", "descending", "scattered"]);
-  // The change log has the 13 bytes of each key. A string of its own would take 32, and a slot 8.
-  for (const [order, bytes] of Object.entries(bytesPerKey)) assertLess(bytes, 48, order);
-});
+Deno.test(
+  "the heap of a store grows by a few bytes for each key, in whatever order they come",
+  heavy,
+  async () => {
+    const script = import.meta.resolve("./measure_heap.ts");
+    const args = ["run", "--quiet", HEAP_MEASURING_FLAGS, script];
+    const { stdout } = await new Deno.Command(Deno.execPath(), { args, stderr: "inherit" })
+      .output();
+    const bytesPerKey: BytesPerKey = JSON.parse(new TextDecoder().decode(stdout));
+    assertEquals(Object.keys(bytesPerKey), ["ascending", "descending", "scattered"]);
+    // The change log has the 13 bytes of each key. A string of its own would take 32, and a slot 8.
+    for (const [order, bytes] of Object.entries(bytesPerKey)) assertLess(bytes, 48, order);
+  },
+);

@@ -82,50 +82,55 @@ const ANY_WRITES = fc.array(
   { minLength: 1, maxLength: 14, size: "max" },
 );
 
-heavy.test("a watch resumes if and only if it has no compacted event after its first revision", () => {
-  fc.assert(
-    fc.property(ANY_WRITES, fc.nat(), fc.nat(28), (writes, compactAt, unsweptFrom) => {
-      const store = new Store();
-      const events: { kind: "put" | "delete"; key: string; revision: number }[] = [];
-      const revisions = writes.map((changes, at) => {
-        // One entry sweeps less than this, and so leaves the later revisions in the history.
-        if (at === unsweptFrom) store.churn(512, (index) => `z${index}`);
-        const revision = store.commit(
-          ...changes.map(([key, isPut]) => isPut ? put(key, "") : del(key)),
-        );
-        for (const event of store.machine.eventsAt(revision, () => true)) {
-          const key = event.kind === "put" ? event.record.key : event.key;
-          events.push({ kind: event.kind, key, revision });
-        }
-        return revision;
-      });
-      const compactRevision = revisions[compactAt % revisions.length]!;
-      store.apply({ kind: "maintain", compactRevision });
-      for (const range of [oneKey("a"), oneKey("b"), prefix("a"), prefix("a/")]) {
-        for (const kinds of [BOTH, ["put"], ["delete"]] as WatchScope["kinds"][]) {
-          const own = events.filter(({ key }) => key >= range.start && key < range.end!);
-          const later = own.find((each) =>
-            each.revision > compactRevision && kinds.includes(each.kind)
+Deno.test(
+  "a watch resumes if and only if it has no compacted event after its first revision",
+  heavy,
+  () => {
+    fc.assert(
+      fc.property(ANY_WRITES, fc.nat(), fc.nat(28), (writes, compactAt, unsweptFrom) => {
+        const store = new Store();
+        const events: { kind: "put" | "delete"; key: string; revision: number }[] = [];
+        const revisions = writes.map((changes, at) => {
+          // One entry sweeps less than this, and so leaves the later revisions in the history.
+          if (at === unsweptFrom) store.churn(512, (index) => `z${index}`);
+          const revision = store.commit(
+            ...changes.map(([key, isPut]) => isPut ? put(key, "") : del(key)),
           );
-          const span = finishSteps(store.spanOf({ ...range, kinds }));
-          assertEquals(span.next, later?.revision ?? store.machine.revision + 1);
-          for (let next = 1; next <= compactRevision; next++) {
-            const lost = own.filter(({ revision }) =>
-              revision >= next && revision <= compactRevision
+          for (const event of store.machine.eventsAt(revision, () => true)) {
+            const key = event.kind === "put" ? event.record.key : event.key;
+            events.push({ kind: event.kind, key, revision });
+          }
+          return revision;
+        });
+        const compactRevision = revisions[compactAt % revisions.length]!;
+        store.apply({ kind: "maintain", compactRevision });
+        for (const range of [oneKey("a"), oneKey("b"), prefix("a"), prefix("a/")]) {
+          for (const kinds of [BOTH, ["put"], ["delete"]] as WatchScope["kinds"][]) {
+            const own = events.filter(({ key }) => key >= range.start && key < range.end!);
+            const later = own.find((each) =>
+              each.revision > compactRevision && kinds.includes(each.kind)
             );
-            const owed = lost.filter(({ kind }) => kinds.includes(kind));
-            const got = store.resume({ ...range, kinds }, next);
-            if (owed.some(({ revision }) => revision > next)) assertEquals(got, null);
-            // A deletion that the watch does not want may have taken the value of a put that it wants.
-            else if (got === null) assert(owed[0]?.kind === "put" && lost.at(-1)!.revision > next);
-            else assertEquals(got, owed.map(({ kind, key }) => `${kind} ${key}`));
+            const span = finishSteps(store.spanOf({ ...range, kinds }));
+            assertEquals(span.next, later?.revision ?? store.machine.revision + 1);
+            for (let next = 1; next <= compactRevision; next++) {
+              const lost = own.filter(({ revision }) =>
+                revision >= next && revision <= compactRevision
+              );
+              const owed = lost.filter(({ kind }) => kinds.includes(kind));
+              const got = store.resume({ ...range, kinds }, next);
+              if (owed.some(({ revision }) => revision > next)) assertEquals(got, null);
+              // A deletion that the watch does not want may have taken the value of a put that it wants.
+              else if (got === null) {
+                assert(owed[0]?.kind === "put" && lost.at(-1)!.revision > next);
+              } else assertEquals(got, owed.map(({ kind, key }) => `${kind} ${key}`));
+            }
           }
         }
-      }
-    }),
-    { seed: 1, numRuns: 150 },
-  );
-});
+      }),
+      { seed: 1, numRuns: 150 },
+    );
+  },
+);
 
 Deno.test("a watch of previous values resumes only with whole events", () => {
   const store = new Store();

@@ -74,7 +74,7 @@ Deno.test("a frame of small records has the one buffer that it was begun with", 
   for (const { buffer } of slices) assert(buffer.byteLength < 70_000, `${buffer.byteLength}`);
 });
 
-heavy.test("a snapshot may arrive in slices of any size", () => {
+Deno.test("a snapshot may arrive in slices of any size", heavy, () => {
   const { machine } = busyMachine(4);
   const bytes = snapshotBytes(machine);
   for (const size of [1, 2, 3, 7, 1_000, 65_535, 65_536, 1_048_576]) {

@@ -13,7 +13,7 @@ class Twin {
   }
 }
 
-heavy.test("a tree answers as a sorted list does, through growth and decline", () => {
+Deno.test("a tree answers as a sorted list does, through growth and decline", heavy, () => {
   for (const keys of [5, 100, 3_000]) {
     const random = pcg32(keys);
     const tree = new Tree<number>();
@@ -86,7 +86,7 @@ Deno.test("a tree that has shrunk is searched like a small one", () => {
   }
 });
 
-heavy.test("a key that was read is written where it is by then", () => {
+Deno.test("a key that was read is written where it is by then", heavy, () => {
   const random = pcg32(11);
   const tree = new Tree<number>();
   const twin = new Twin();

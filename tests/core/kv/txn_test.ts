@@ -34,7 +34,7 @@ function apply(machine: KvStateMachine, log: Log, branches: TxnRequest) {
   return log.apply(machine, { kind: "commit", ...branches });
 }
 
-heavy.test("any commit does what it does to a plain map, or leaves no trace", () => {
+Deno.test("any commit does what it does to a plain map, or leaves no trace", heavy, () => {
   fc.assert(
     fc.property(fc.array(someBranches, { minLength: 1, maxLength: 25 }), (commits) => {
       const model = new ModelStore();

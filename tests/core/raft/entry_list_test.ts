@@ -18,51 +18,55 @@ function entryAt(index: number, payload = new Uint8Array(index % 7).fill(index))
   return index % 3 === 0 ? entry : { ...entry, proposal };
 }
 
-heavy.test("a list of entries has what an array has, however many are added and deleted at either end", () => {
-  const someStep = fc.record({
-    added: fc.nat(2_000),
-    truncated: fc.oneof(fc.constant(0), fc.nat(1_500)),
-    deleted: fc.oneof(fc.constant(0), fc.nat(1_500)),
-  });
-  const sizeOf = (entry: Entry | undefined) => entry === undefined ? 0 : entrySizeBytes(entry);
-  fc.assert(
-    fc.property(
-      fc.array(someStep, { maxLength: 6 }),
-      fc.infiniteStream(fc.nat()),
-      (steps, places) => {
-        const list = new EntryList();
-        let model: Entry[] = [];
-        let base = 0;
-        for (const { added, truncated, deleted } of steps) {
-          for (let count = 0; count < added; count++) {
-            const entry = entryAt(base + model.length + 1);
-            list.push(entry);
-            model.push(entry);
+Deno.test(
+  "a list of entries has what an array has, however many are added and deleted at either end",
+  heavy,
+  () => {
+    const someStep = fc.record({
+      added: fc.nat(2_000),
+      truncated: fc.oneof(fc.constant(0), fc.nat(1_500)),
+      deleted: fc.oneof(fc.constant(0), fc.nat(1_500)),
+    });
+    const sizeOf = (entry: Entry | undefined) => entry === undefined ? 0 : entrySizeBytes(entry);
+    fc.assert(
+      fc.property(
+        fc.array(someStep, { maxLength: 6 }),
+        fc.infiniteStream(fc.nat()),
+        (steps, places) => {
+          const list = new EntryList();
+          let model: Entry[] = [];
+          let base = 0;
+          for (const { added, truncated, deleted } of steps) {
+            for (let count = 0; count < added; count++) {
+              const entry = entryAt(base + model.length + 1);
+              list.push(entry);
+              model.push(entry);
+            }
+            const kept = Math.max(0, model.length - truncated);
+            list.truncate(kept);
+            model.length = kept;
+            const removed = Math.min(deleted, model.length);
+            list.deleteBefore(removed);
+            model = model.slice(removed);
+            base += removed;
+            assertEquals(list.length, model.length);
+            const [start = 0, size = 0] = places.take(2);
+            const from = start % (model.length + 1);
+            const to = from + size % 300;
+            assertEquals(list.slice(from, to), model.slice(from, to));
+            for (const at of [-1, 0, from, model.length - 1, model.length]) {
+              assertEquals(list.at(at), model[at]);
+              assertEquals(list.termAt(at), model[at]?.term);
+              assertEquals(list.sizeBytesAt(at), sizeOf(model[at]));
+            }
           }
-          const kept = Math.max(0, model.length - truncated);
-          list.truncate(kept);
-          model.length = kept;
-          const removed = Math.min(deleted, model.length);
-          list.deleteBefore(removed);
-          model = model.slice(removed);
-          base += removed;
-          assertEquals(list.length, model.length);
-          const [start = 0, size = 0] = places.take(2);
-          const from = start % (model.length + 1);
-          const to = from + size % 300;
-          assertEquals(list.slice(from, to), model.slice(from, to));
-          for (const at of [-1, 0, from, model.length - 1, model.length]) {
-            assertEquals(list.at(at), model[at]);
-            assertEquals(list.termAt(at), model[at]?.term);
-            assertEquals(list.sizeBytesAt(at), sizeOf(model[at]));
-          }
-        }
-        assertEquals(list.toJSON(), model);
-      },
-    ),
-    { numRuns: 50 },
-  );
-});
+          assertEquals(list.toJSON(), model);
+        },
+      ),
+      { numRuns: 50 },
+    );
+  },
+);
 
 Deno.test("a corrupt entry can be replaced, however many follow it", () => {
   const list = new EntryList();

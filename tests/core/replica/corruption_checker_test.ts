@@ -48,23 +48,27 @@ function say(cluster: Cluster<number>, text: string): void {
 const haltedIn = (cluster: Cluster<number>): string[] => cluster.halted.map(({ id }) => id).sort();
 
 // [H-1]
-heavy.test("the one replica with another state stops, whichever it is, and the others go on", () => {
-  for (let seed = 1; seed <= 12; seed++) {
-    for (const bad of [0, 1, 2]) {
-      const cluster = clusterWith({ bad: [bad], seed });
-      say(cluster, "calm");
-      cluster.runFor(1_000);
-      assertEquals(haltedIn(cluster), []);
-      say(cluster, "trigger");
-      // Three heartbeats, and the way there and back.
-      cluster.runFor(310);
-      assertEquals(haltedIn(cluster), [`n${bad + 1}`]);
-      say(cluster, "after");
-      cluster.runFor(5_000);
-      assertEquals(cluster.halted.length, 1);
+Deno.test(
+  "the one replica with another state stops, whichever it is, and the others go on",
+  heavy,
+  () => {
+    for (let seed = 1; seed <= 12; seed++) {
+      for (const bad of [0, 1, 2]) {
+        const cluster = clusterWith({ bad: [bad], seed });
+        say(cluster, "calm");
+        cluster.runFor(1_000);
+        assertEquals(haltedIn(cluster), []);
+        say(cluster, "trigger");
+        // Three heartbeats, and the way there and back.
+        cluster.runFor(310);
+        assertEquals(haltedIn(cluster), [`n${bad + 1}`]);
+        say(cluster, "after");
+        cluster.runFor(5_000);
+        assertEquals(cluster.halted.length, 1);
+      }
     }
-  }
-});
+  },
+);
 
 // [H-1]
 Deno.test("lost messages delay the stop, and no other replica stops", () => {

@@ -102,21 +102,28 @@ Deno.test("names match as in a handshake, and dates count for the whole chain", 
   assertMatch(chain.faultFor(MEMBER, nowMs - 2 * DAY_MS)!, /^The certificate is not valid before/);
 });
 
-heavy.test("a node starts with as many CAs as a handshake can carry, and not with a reversed chain", async () => {
-  await using site = new InProcessCluster();
-  const ca = `${site.read("ca.crt")}\n`;
-  const count = Math.floor((4 / 3 * 65_536 - site.read("n1.crt").length - 1) / ca.length);
-  const withCas = (n: number) => ({ ...site.tls, "tls-ca": site.files.write("cas", ca.repeat(n)) });
-  await assertRejects(
-    () => site.start(withCas(count + 1)),
-    ConfigError,
-    "too large for a handshake",
-  );
-  const reversed = { "tls-cert": site.files.write("chain", ca + site.read("n1.crt")) };
-  await assertRejects(() => site.start({ ...site.tls, ...reversed }), ConfigError, "key first");
-  const { url } = await site.start(withCas(count));
-  assertEquals((await ask(`${url}/livez`, { ca })).status, 200);
-});
+Deno.test(
+  "a node starts with as many CAs as a handshake can carry, and not with a reversed chain",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const ca = `${site.read("ca.crt")}\n`;
+    const count = Math.floor((4 / 3 * 65_536 - site.read("n1.crt").length - 1) / ca.length);
+    const withCas = (n: number) => ({
+      ...site.tls,
+      "tls-ca": site.files.write("cas", ca.repeat(n)),
+    });
+    await assertRejects(
+      () => site.start(withCas(count + 1)),
+      ConfigError,
+      "too large for a handshake",
+    );
+    const reversed = { "tls-cert": site.files.write("chain", ca + site.read("n1.crt")) };
+    await assertRejects(() => site.start({ ...site.tls, ...reversed }), ConfigError, "key first");
+    const { url } = await site.start(withCas(count));
+    assertEquals((await ask(`${url}/livez`, { ca })).status, 200);
+  },
+);
 
 Deno.test("a node tells a client why it refuses its certificate", async () => {
   await using site = new InProcessCluster();
@@ -126,8 +133,9 @@ Deno.test("a node tells a client why it refuses its certificate", async () => {
   assertStringIncludes(await (await fetch(`${url}/kv`, { client })).text(), "expired at");
 });
 
-needs("openssl").test(
-  "certificates of another program are judged as a handshake judges them",
+Deno.test(
+  "[system] certificates of another program are judged as a handshake judges them",
+  needs("openssl"),
   async () => {
     await using site = new InProcessCluster();
     await shell(
@@ -169,8 +177,9 @@ basicConstraints=critical,CA:FALSE\\ncrlDistributionPoints=critical,URI:http://l
   },
 );
 
-needs("openssl").test(
-  "the check finds the valid path of a CA that was issued several times",
+Deno.test(
+  "[system] the check finds the valid path of a CA that was issued several times",
+  needs("openssl"),
   async () => {
     await using site = new InProcessCluster();
     await shell(

@@ -10,35 +10,39 @@ import { heavy } from "../../support/heavy.ts";
 
 const statusOf = (call: Promise<unknown>) => call.then(() => "ok", ({ message }) => message);
 
-heavy.test("a bound certificate has its roles on every interface, until it is revoked", async () => {
-  await using site = new InProcessCluster();
-  const node = await site.start({ ...site.tls, ...site.closed });
-  const tls = site.certificates("client");
-  const root = site.connect(node, { tls, token: site.root });
-  const clients = [site.connect(node, { tls }), site.connect(node, { tls, webSocket: false })];
-  await using grpc = new GrpcClient(node.url, tls);
-  using client = Deno.createHttpClient({ caCerts: [tls.ca], ...tls });
-  const outcomes = async (key: string) => [
-    ...await Promise.all(clients.map((kv) => outcomeOf(kv.put(key, "1")))),
-    await statusOf(grpc.call("authStatus", {})),
-    (await (await fetch(`${node.url}/v3/auth/status`, { method: "POST", client })).json()).code,
-  ];
-  const refused = ["unauthenticated", "unauthenticated", "7 etcdserver: permission denied", 7];
-  assertEquals(await outcomes("own/a"), refused);
+Deno.test(
+  "a bound certificate has its roles on every interface, until it is revoked",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const node = await site.start({ ...site.tls, ...site.closed });
+    const tls = site.certificates("client");
+    const root = site.connect(node, { tls, token: site.root });
+    const clients = [site.connect(node, { tls }), site.connect(node, { tls, webSocket: false })];
+    await using grpc = new GrpcClient(node.url, tls);
+    using client = Deno.createHttpClient({ caCerts: [tls.ca], ...tls });
+    const outcomes = async (key: string) => [
+      ...await Promise.all(clients.map((kv) => outcomeOf(kv.put(key, "1")))),
+      await statusOf(grpc.call("authStatus", {})),
+      (await (await fetch(`${node.url}/v3/auth/status`, { method: "POST", client })).json()).code,
+    ];
+    const refused = ["unauthenticated", "unauthenticated", "7 etcdserver: permission denied", 7];
+    assertEquals(await outcomes("own/a"), refused);
 
-  await root.auth.configure({ audit: true });
-  await root.auth.putRole("own", { write: ["own/"] });
-  await root.auth.bindCertificate("shop", { roles: ["own"], commonName: "client" });
-  assertEquals(await outcomes("own/a"), ["ok", "ok", "ok", undefined]);
-  assertEquals((await outcomes("other")).slice(0, 2), ["permission_denied", "permission_denied"]);
-  assertEquals((await root.auth.lastChange("own/a")).author?.token, "shop");
-  // A token that is sent decides alone.
-  const mistaken = site.connect(node, { tls, token: "wrong", webSocket: false });
-  assertEquals(await outcomeOf(mistaken.put("own/a", "1")), "unauthenticated");
+    await root.auth.configure({ audit: true });
+    await root.auth.putRole("own", { write: ["own/"] });
+    await root.auth.bindCertificate("shop", { roles: ["own"], commonName: "client" });
+    assertEquals(await outcomes("own/a"), ["ok", "ok", "ok", undefined]);
+    assertEquals((await outcomes("other")).slice(0, 2), ["permission_denied", "permission_denied"]);
+    assertEquals((await root.auth.lastChange("own/a")).author?.token, "shop");
+    // A token that is sent decides alone.
+    const mistaken = site.connect(node, { tls, token: "wrong", webSocket: false });
+    assertEquals(await outcomeOf(mistaken.put("own/a", "1")), "unauthenticated");
 
-  await root.auth.revokeToken("shop");
-  assertEquals(await outcomes("own/a"), refused);
-});
+    await root.auth.revokeToken("shop");
+    assertEquals(await outcomes("own/a"), refused);
+  },
+);
 
 Deno.test("only a certificate that the node's CA has signed stands for its name", async () => {
   await using site = new InProcessCluster();

@@ -11,59 +11,67 @@ import { IDS, InProcessCluster, outcomeOf } from "../../support/harness/in_proce
 import { needs } from "../../support/needs.ts";
 import { heavy } from "../../support/heavy.ts";
 
-heavy.test("every node knows a token, and its revocation, as soon as that is acknowledged", async () => {
-  await using site = new InProcessCluster();
-  // The root token of one member closes all.
-  const nodes = await Promise.all(
-    IDS.map((id) => site.startMember(id, id === "n1" ? site.closed : {})),
-  );
-  const root = site.connect(nodes[0]!, { token: site.root });
-  const stranger = site.connect(nodes[2]!);
-  await until(
-    "the cluster to close",
-    async () => await outcomeOf(stranger.get("a")) === "unauthenticated",
-  );
-  for (let round = 0; round < 10; round++) {
-    const { token } = await root.auth.createToken("t", { roles: ["root"] });
-    const headers = { authorization: `Bearer ${token}` };
-    const statuses = () =>
-      Promise.all(
-        nodes.flatMap((node) =>
-          ["GET", "DELETE"].map(async (method) =>
-            (await node.fetch(new Request(`${node.url}/kv?prefix=a`, { method, headers }))).status
-          )
-        ),
-      );
-    assertEquals(await statuses(), Array(6).fill(200));
-    await root.auth.revokeToken("t");
-    assertEquals(await statuses(), Array(6).fill(401));
-  }
-});
+Deno.test(
+  "every node knows a token, and its revocation, as soon as that is acknowledged",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    // The root token of one member closes all.
+    const nodes = await Promise.all(
+      IDS.map((id) => site.startMember(id, id === "n1" ? site.closed : {})),
+    );
+    const root = site.connect(nodes[0]!, { token: site.root });
+    const stranger = site.connect(nodes[2]!);
+    await until(
+      "the cluster to close",
+      async () => await outcomeOf(stranger.get("a")) === "unauthenticated",
+    );
+    for (let round = 0; round < 10; round++) {
+      const { token } = await root.auth.createToken("t", { roles: ["root"] });
+      const headers = { authorization: `Bearer ${token}` };
+      const statuses = () =>
+        Promise.all(
+          nodes.flatMap((node) =>
+            ["GET", "DELETE"].map(async (method) =>
+              (await node.fetch(new Request(`${node.url}/kv?prefix=a`, { method, headers }))).status
+            )
+          ),
+        );
+      assertEquals(await statuses(), Array(6).fill(200));
+      await root.auth.revokeToken("t");
+      assertEquals(await statuses(), Array(6).fill(401));
+    }
+  },
+);
 
-heavy.test("a node that restarts without a leader does not show its snapshot from before the tokens", async () => {
-  await using site = new InProcessCluster();
-  const nodes = await site.startMembers();
-  const first = nodes[0]!;
-  const kv = site.connect(first);
-  await kv.put("a", "secret");
-  await kv.get("a");
-  assert((await first.fetch(new Request(`${first.url}/v1/snapshot`, { method: "POST" }))).ok);
-  const { token } = await kv.auth.createToken("t", { roles: ["root"] });
-  const root = site.connect(first, { token });
-  await root.auth.configure({ enabled: true });
-  await root.get("a");
-  for (const node of nodes) await node.close();
-  const alone = await site.startMember("n1");
-  const stale = async () =>
-    (await alone.fetch(new Request(`${alone.url}/kv/a?consistency=stale&timeout=100`))).status;
-  assertEquals(await stale(), 503);
-  assertEquals((await root.status()).leaderId, null);
-  await site.startMember("n2");
-  assertEquals((await root.get("a"))?.value, "secret");
-  assertEquals(await stale(), 401);
-});
+Deno.test(
+  "a node that restarts without a leader does not show its snapshot from before the tokens",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const nodes = await site.startMembers();
+    const first = nodes[0]!;
+    const kv = site.connect(first);
+    await kv.put("a", "secret");
+    await kv.get("a");
+    assert((await first.fetch(new Request(`${first.url}/v1/snapshot`, { method: "POST" }))).ok);
+    const { token } = await kv.auth.createToken("t", { roles: ["root"] });
+    const root = site.connect(first, { token });
+    await root.auth.configure({ enabled: true });
+    await root.get("a");
+    for (const node of nodes) await node.close();
+    const alone = await site.startMember("n1");
+    const stale = async () =>
+      (await alone.fetch(new Request(`${alone.url}/kv/a?consistency=stale&timeout=100`))).status;
+    assertEquals(await stale(), 503);
+    assertEquals((await root.status()).leaderId, null);
+    await site.startMember("n2");
+    assertEquals((await root.get("a"))?.value, "secret");
+    assertEquals(await stale(), 401);
+  },
+);
 
-heavy.test("a node joins a closed cluster by its secret, and by nothing else", async () => {
+Deno.test("a node joins a closed cluster by its secret, and by nothing else", heavy, async () => {
   await using site = new InProcessCluster();
   const tls = { ...site.tls, "tls-mode": "mutual" };
   const first = await site.start({ ...tls, ...site.closed });
@@ -80,8 +88,9 @@ heavy.test("a node joins a closed cluster by its secret, and by nothing else", a
   assertEquals(await outcomeOf(site.connect(second, { ...options, token }).put("a", 1)), "ok");
 });
 
-needs(historyOf(FIRST_RELEASE)).test(
-  "tokens wait for the last member's upgrade, and an old release stays out then",
+Deno.test(
+  "[system] tokens wait for the last member's upgrade, and an old release stays out then",
+  needs(historyOf(FIRST_RELEASE)),
   () =>
     withRelease(FIRST_RELEASE, async ({ main: old }) => {
       await using cluster = await Cluster.start([], { main: old });

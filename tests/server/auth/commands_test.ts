@@ -27,36 +27,40 @@ class Shell {
   }
 }
 
-heavy.test("one line closes a cluster, and its backup is closed by the same tokens", async () => {
-  await using site = new InProcessCluster();
-  const shell = new Shell();
-  shell.env.RAFTKV_ENDPOINTS = (await site.start()).url;
-  const root = await shell.ok("auth enable");
-  await shell.fails("get a", /^1 .*needs a bearer token.*RAFTKV_TOKEN/);
-  shell.env.RAFTKV_TOKEN = root;
-  await shell.ok("role put shop --readwrite shop/ --read config/");
-  const asShop = `--token-file ${
-    site.files.write("t", await shell.ok("token create shop-1 --role shop --ttl 90d"))
-  }`;
-  await shell.ok(`put shop/open yes ${asShop}`);
-  assertMatch(await shell.ok("token list"), /root +root +never\nshop-1 +shop +20\d\d-/);
-  assertMatch(await shell.ok("role list"), /root +\* +\* .*\nshop +config\/ shop\/ +shop\/ +-/);
+Deno.test(
+  "one line closes a cluster, and its backup is closed by the same tokens",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const shell = new Shell();
+    shell.env.RAFTKV_ENDPOINTS = (await site.start()).url;
+    const root = await shell.ok("auth enable");
+    await shell.fails("get a", /^1 .*needs a bearer token.*RAFTKV_TOKEN/);
+    shell.env.RAFTKV_TOKEN = root;
+    await shell.ok("role put shop --readwrite shop/ --read config/");
+    const asShop = `--token-file ${
+      site.files.write("t", await shell.ok("token create shop-1 --role shop --ttl 90d"))
+    }`;
+    await shell.ok(`put shop/open yes ${asShop}`);
+    assertMatch(await shell.ok("token list"), /root +root +never\nshop-1 +shop +20\d\d-/);
+    assertMatch(await shell.ok("role list"), /root +\* +\* .*\nshop +config\/ shop\/ +shop\/ +-/);
 
-  await shell.ok(`snapshot save ${site.path("backup")}`);
-  assert(!site.read("backup").includes(root));
-  await shell.ok(
-    `snapshot restore ${site.path("backup")} --data ${
-      site.path("restored")
-    } --id n1 --cluster n1=http://127.0.0.1:1`,
-  );
-  shell.env.RAFTKV_ENDPOINTS = (await site.start({ data: site.path("restored") })).url;
-  assertEquals(await shell.ok(`get --raw shop/open ${asShop}`), "yes");
-  await shell.fails(`put config/a 1 ${asShop}`, /may not write the key "config\/a"/);
-  await shell.ok("token revoke shop-1");
-  await shell.fails(`get shop/open ${asShop}`, /was revoked/);
-  await shell.ok("auth disable");
-  assertMatch(await shell.ok(`auth status ${asShop}`), /not required/);
-});
+    await shell.ok(`snapshot save ${site.path("backup")}`);
+    assert(!site.read("backup").includes(root));
+    await shell.ok(
+      `snapshot restore ${site.path("backup")} --data ${
+        site.path("restored")
+      } --id n1 --cluster n1=http://127.0.0.1:1`,
+    );
+    shell.env.RAFTKV_ENDPOINTS = (await site.start({ data: site.path("restored") })).url;
+    assertEquals(await shell.ok(`get --raw shop/open ${asShop}`), "yes");
+    await shell.fails(`put config/a 1 ${asShop}`, /may not write the key "config\/a"/);
+    await shell.ok("token revoke shop-1");
+    await shell.fails(`get shop/open ${asShop}`, /was revoked/);
+    await shell.ok("auth disable");
+    assertMatch(await shell.ok(`auth status ${asShop}`), /not required/);
+  },
+);
 
 Deno.test("a forgotten prefix grants nothing", async () => {
   for (const flag of ["--read", "--write=", "--read a/*"]) {
@@ -225,8 +229,11 @@ Deno.test("certs keeps what exists, renews on request, and writes nothing for a 
   assertMatch(await shell.ok(`${certs} n1=fd00::1%eth0`), /^kept/);
   assertEquals(read("ca.key", "secret", "root.token"), lasting);
   assertNotEquals(read("n1.key"), own);
-  await unlessWindows("modes").step(t, "only the owner reads a key", () => {
-    assertEquals(Deno.statSync(`${files.path}/n1.key`).mode! & 0o077, 0);
+  await t.step({
+    ...unlessWindows("modes").step("only the owner reads a key"),
+    fn: () => {
+      assertEquals(Deno.statSync(`${files.path}/n1.key`).mode! & 0o077, 0);
+    },
   });
 });
 

@@ -74,19 +74,23 @@ async function dialByDefault(
   return program.stdout + program.stderr;
 }
 
-needs("openssl").test("without a CA file, the runtime's CAs decide, by signatures", async () => {
-  await using site = new InProcessCluster();
-  const { url } = await site.start({ ...site.tls, "tls-mode": "optional" });
-  for (const own of [{ ca: site.read("ca.crt") }, site.certificates("n1")]) {
-    assertMatch(await dialByDefault(site, url, own), /^link\n.*0.*\n$/);
-  }
-  using openssl = new OpenSsl();
-  const old = { extensions: null, subject: "/CN=localhost" };
-  const forged = await openssl.make({ chain: [{}, old], isTwinTrusted: true });
-  await using server = await MockServer.start(forged);
-  let output = "";
-  const client = async () =>
-    output = await dialByDefault(site, server.urlAt("localhost"), { ca: forged.ca });
-  assertEquals(await server.hears(client), false);
-  assertMatch(output, /UnsupportedCertVersion/);
-});
+Deno.test(
+  "[system] without a CA file, the runtime's CAs decide, by signatures",
+  needs("openssl"),
+  async () => {
+    await using site = new InProcessCluster();
+    const { url } = await site.start({ ...site.tls, "tls-mode": "optional" });
+    for (const own of [{ ca: site.read("ca.crt") }, site.certificates("n1")]) {
+      assertMatch(await dialByDefault(site, url, own), /^link\n.*0.*\n$/);
+    }
+    using openssl = new OpenSsl();
+    const old = { extensions: null, subject: "/CN=localhost" };
+    const forged = await openssl.make({ chain: [{}, old], isTwinTrusted: true });
+    await using server = await MockServer.start(forged);
+    let output = "";
+    const client = async () =>
+      output = await dialByDefault(site, server.urlAt("localhost"), { ca: forged.ca });
+    assertEquals(await server.hears(client), false);
+    assertMatch(output, /UnsupportedCertVersion/);
+  },
+);

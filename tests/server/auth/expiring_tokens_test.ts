@@ -39,37 +39,41 @@ Deno.test("a token is expiring in the last tenth of its life, for at most a week
   assertEquals(namesOn(85.9), "");
 });
 
-heavy.test("a node warns of a token, also after a restart, and names it only to those who list tokens", () =>
-  withStore(async (store) => {
-    const { auth } = store.program().kv;
-    await auth.putRole("monitoring", { rights: ["metrics"] });
-    const signIn = async (name: string, role: string, ttl: number) => {
-      const { token } = await auth.createToken(name, { roles: [role], ttl });
-      return store.program({ token }).kv;
-    };
-    const root = await signIn("hours", "root", 8 * 3_600);
-    const monitor = await signIn("days", "monitoring", 3 * 86_400);
-    await signIn("seconds", "monitoring", 40);
-    await root.auth.configure({ enabled: true });
-    const warningOf = async (kv: typeof root) =>
-      findingsOf(await kv.status()).filter(({ kind }) => kind === "token")
-        .map(({ level, problem }) => `${level}: ${problem}`).join();
+Deno.test(
+  "a node warns of a token, also after a restart, and names it only to those who list tokens",
+  heavy,
+  () =>
+    withStore(async (store) => {
+      const { auth } = store.program().kv;
+      await auth.putRole("monitoring", { rights: ["metrics"] });
+      const signIn = async (name: string, role: string, ttl: number) => {
+        const { token } = await auth.createToken(name, { roles: [role], ttl });
+        return store.program({ token }).kv;
+      };
+      const root = await signIn("hours", "root", 8 * 3_600);
+      const monitor = await signIn("days", "monitoring", 3 * 86_400);
+      await signIn("seconds", "monitoring", 40);
+      await root.auth.configure({ enabled: true });
+      const warningOf = async (kv: typeof root) =>
+        findingsOf(await kv.status()).filter(({ kind }) => kind === "token")
+          .map(({ level, problem }) => `${level}: ${problem}`).join();
 
-    await store.pass(30_000);
-    assertEquals(await warningOf(root), "");
-    await store.pass(6_500);
-    assertMatch(await warningOf(root), /^warning: A token expires in \d s: seconds\.$/);
-    assertMatch(await warningOf(monitor), /^warning: A token expires in \d s\.$/);
-    assertMatch(await monitor.metrics(), /^raftkv_auth_tokens_expiring 1$/m);
+      await store.pass(30_000);
+      assertEquals(await warningOf(root), "");
+      await store.pass(6_500);
+      assertMatch(await warningOf(root), /^warning: A token expires in \d s: seconds\.$/);
+      assertMatch(await warningOf(monitor), /^warning: A token expires in \d s\.$/);
+      assertMatch(await monitor.metrics(), /^raftkv_auth_tokens_expiring 1$/m);
 
-    // The node reads the tokens first from its log, and then from a snapshot.
-    for (const _source of ["log", "snapshot"]) {
-      store.stop();
-      store.start();
-      await store.pass(10_000);
-      assertEquals(await warningOf(root), "warning: A token expires in 2 d: days.");
-      await root.takeSnapshot();
-    }
-    await root.auth.revokeToken("days");
-    await store.until(async () => await warningOf(root) === "");
-  }));
+      // The node reads the tokens first from its log, and then from a snapshot.
+      for (const _source of ["log", "snapshot"]) {
+        store.stop();
+        store.start();
+        await store.pass(10_000);
+        assertEquals(await warningOf(root), "warning: A token expires in 2 d: days.");
+        await root.takeSnapshot();
+      }
+      await root.auth.revokeToken("days");
+      await store.until(async () => await warningOf(root) === "");
+    }),
+);

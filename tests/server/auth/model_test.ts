@@ -182,7 +182,7 @@ class World {
   }
 }
 
-heavy.test("a million random requests are decided as the model says", () => {
+Deno.test("a million random requests are decided as the model says", heavy, () => {
   const random = pcg32(1);
   let granted = 0;
   for (let worlds = 0; worlds < 10_000; worlds++) {

@@ -135,7 +135,7 @@ Deno.test("the removal of a CA ends a link that the node has dialled, or is dial
   assertMatch(await late, /Refused the server's certificate/);
 });
 
-slow.test("the three steps that change the CA lose no link", async () => {
+Deno.test("[system] the three steps that change the CA lose no link", slow, async () => {
   using ports = new Ports();
   await using site = new InProcessCluster();
   await using next = new InProcessCluster();

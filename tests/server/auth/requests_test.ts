@@ -39,14 +39,20 @@ async function namesServed(
 
 const PUBLIC = ["health", "livez", "readyz"];
 
-heavy.test("every route but the probes needs a token, and what the store keeps of one is none", async () => {
-  await using site = new InProcessCluster();
-  const { node, token } = await site.withTenant();
-  for (const wrong of [undefined, "rkv_wrong", hashOf(token), VOUCHED.root, site.read("secret")]) {
-    assertEquals(await namesServed(node.url, wrong, /^401/), PUBLIC);
-  }
-  assertEquals((await namesServed(node.url, site.root, /^40[13]/)).length, ROUTES.length);
-});
+Deno.test(
+  "every route but the probes needs a token, and what the store keeps of one is none",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const { node, token } = await site.withTenant();
+    for (
+      const wrong of [undefined, "rkv_wrong", hashOf(token), VOUCHED.root, site.read("secret")]
+    ) {
+      assertEquals(await namesServed(node.url, wrong, /^401/), PUBLIC);
+    }
+    assertEquals((await namesServed(node.url, site.root, /^40[13]/)).length, ROUTES.length);
+  },
+);
 
 Deno.test("no response tells a caller without a right whether a key exists", async () => {
   await using site = new InProcessCluster();
@@ -162,25 +168,29 @@ Deno.test("an open node ignores the token of a proxy, and does not lock everybod
   assertEquals(await outcomeOf(kv.put("a", 1)), "ok");
 });
 
-needs("chromium").test("the page asks for a token, and offers only what that allows", async () => {
-  await using site = new InProcessCluster();
-  const { node, root, token } = await site.withTenant();
-  await root.put("own/a", 1);
-  await using page = await BrowserPage.open(`${node.url}/`);
-  await page.fill("Token", token);
-  await assertAccessible(page);
-  await page.click("Sign in");
-  await page.shows("#nodes", /leader/);
-  assertEquals(await page.offers("Add member"), false);
-  assertEquals(await page.evaluate(`document.querySelector("#charts")`), null);
-  for (const name of ["Keys", "own/", "a", "Edit", "Cancel"]) await page.click(name);
-  await root.auth.putRole("own", { read: ["own/"], rights: ["audit"] });
-  await root.auth.configure({ audit: true });
-  await root.put("own/a", 2);
-  await page.shows("#key", /Written by \S+ at 127\.0\.0\.1/);
-  for (const name of ["Edit", "Delete", "New key"]) {
-    await until(`${name} to go`, async () => !await page.offers(name));
-  }
-  await root.auth.revokeToken("tenant");
-  await page.shows("main", /^This cluster requires a token[^]*was revoked[^]*Sign in$/);
-});
+Deno.test(
+  "[system] the page asks for a token, and offers only what that allows",
+  needs("chromium"),
+  async () => {
+    await using site = new InProcessCluster();
+    const { node, root, token } = await site.withTenant();
+    await root.put("own/a", 1);
+    await using page = await BrowserPage.open(`${node.url}/`);
+    await page.fill("Token", token);
+    await assertAccessible(page);
+    await page.click("Sign in");
+    await page.shows("#nodes", /leader/);
+    assertEquals(await page.offers("Add member"), false);
+    assertEquals(await page.evaluate(`document.querySelector("#charts")`), null);
+    for (const name of ["Keys", "own/", "a", "Edit", "Cancel"]) await page.click(name);
+    await root.auth.putRole("own", { read: ["own/"], rights: ["audit"] });
+    await root.auth.configure({ audit: true });
+    await root.put("own/a", 2);
+    await page.shows("#key", /Written by \S+ at 127\.0\.0\.1/);
+    for (const name of ["Edit", "Delete", "New key"]) {
+      await until(`${name} to go`, async () => !await page.offers(name));
+    }
+    await root.auth.revokeToken("tenant");
+    await page.shows("main", /^This cluster requires a token[^]*was revoked[^]*Sign in$/);
+  },
+);

@@ -70,8 +70,9 @@ Deno.test("a session outlasts a further CA, and ends with the removal of its own
   }
 });
 
-needs("openssl").test(
-  "a client whose session has a refused certificate may show its new one",
+Deno.test(
+  "[system] a client whose session has a refused certificate may show its new one",
+  needs("openssl"),
   async () => {
     await using site = new InProcessCluster();
     await using former = new InProcessCluster();

@@ -35,8 +35,9 @@ async function renew(site: InProcessCluster, name: string): Promise<string> {
   return event.kind === "not_reloaded" ? event.reason : "taken";
 }
 
-needs("openssl").test(
-  "a node keeps certificates that work if no handshake can use the new ones",
+Deno.test(
+  "[system] a node keeps certificates that work if no handshake can use the new ones",
+  needs("openssl"),
   async () => {
     await using site = new InProcessCluster();
     const { url } = await startWith(site, "good");
@@ -48,8 +49,9 @@ needs("openssl").test(
   },
 );
 
-needs("openssl").test(
-  "a node that starts with such certificates warns, and takes any others",
+Deno.test(
+  "[system] a node that starts with such certificates warns, and takes any others",
+  needs("openssl"),
   async () => {
     await using site = new InProcessCluster();
     await startWith(site, "long_salt", { advertise: "https://unreachable.invalid" });

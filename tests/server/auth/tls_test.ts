@@ -164,7 +164,7 @@ Deno.test("a stalled handshake, and a client that reads nothing, are let go", as
   await Promise.all([hasty.close(), patient.close()]);
 });
 
-needs("node").test("the client takes certificates and a token in Node", async () => {
+Deno.test("[system] the client takes certificates and a token in Node", needs("node"), async () => {
   await using site = new InProcessCluster();
   const { url } = await site.start({ ...site.tls, ...site.closed, "tls-mode": "mutual" });
   await using bundler = new Program(Deno.execPath(), [

@@ -140,30 +140,34 @@ Deno.test("a backup that cannot be read stays, and the others rotate", async () 
   assertEquals(await site.revisions(), [2, 5, 6, 7]);
 });
 
-heavy.test("a node on a cold copy finds the lost history by its snapshot, and the remedy ends that", async () => {
-  await using site = new InProcessCluster();
-  const scheduled = { "backup-dir": site.path("backups"), "backup-interval-ms": "1000" };
-  const write = async (data: string, { keys = 1, isBackedUp = false } = {}) => {
-    const node = await site.start({ data: site.path(data), ...isBackedUp && scheduled });
-    const kv = site.connect(node);
-    await until("the id", async () => (await kv.status()).storeId);
-    for (let key = 0; key < keys; key++) await kv.put(`${key}`, data);
-    if (isBackedUp) await until("a backup", async () => (await kv.status()).backups?.last);
-    const taken = await node.fetch(new Request(`${node.url}/v1/snapshot`, { method: "POST" }));
-    assertEquals(taken.status, 200);
-    await node.close();
-  };
-  await write("disk");
-  cpSync(site.path("disk"), site.path("copy"), { recursive: true });
-  await write("disk", { isBackedUp: true });
-  await write("copy", { keys: 10 });
+Deno.test(
+  "a node on a cold copy finds the lost history by its snapshot, and the remedy ends that",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const scheduled = { "backup-dir": site.path("backups"), "backup-interval-ms": "1000" };
+    const write = async (data: string, { keys = 1, isBackedUp = false } = {}) => {
+      const node = await site.start({ data: site.path(data), ...isBackedUp && scheduled });
+      const kv = site.connect(node);
+      await until("the id", async () => (await kv.status()).storeId);
+      for (let key = 0; key < keys; key++) await kv.put(`${key}`, data);
+      if (isBackedUp) await until("a backup", async () => (await kv.status()).backups?.last);
+      const taken = await node.fetch(new Request(`${node.url}/v1/snapshot`, { method: "POST" }));
+      assertEquals(taken.status, 200);
+      await node.close();
+    };
+    await write("disk");
+    cpSync(site.path("disk"), site.path("copy"), { recursive: true });
+    await write("disk", { isBackedUp: true });
+    await write("copy", { keys: 10 });
 
-  const kv = site.connect(await site.start({ data: site.path("copy"), ...scheduled }));
-  const finding = async () => findingsOf(await kv.status()).find(({ kind }) => kind === "backup");
-  const { level, problem, remedy } = await until("the finding", finding);
-  assertMatch(`${level} ${problem}`, /^critical The store was set back/);
-  await until("a backup of this history", async () => (await kv.status()).backups?.last);
-  const remove = /raftkv (snapshot remove .*) on n1/.exec(remedy)![1]!.split(" ");
-  assertEquals((await raftkv([...remove, "--yes"])).code, 0);
-  await until("no finding", async () => await finding() === undefined);
-});
+    const kv = site.connect(await site.start({ data: site.path("copy"), ...scheduled }));
+    const finding = async () => findingsOf(await kv.status()).find(({ kind }) => kind === "backup");
+    const { level, problem, remedy } = await until("the finding", finding);
+    assertMatch(`${level} ${problem}`, /^critical The store was set back/);
+    await until("a backup of this history", async () => (await kv.status()).backups?.last);
+    const remove = /raftkv (snapshot remove .*) on n1/.exec(remedy)![1]!.split(" ");
+    assertEquals((await raftkv([...remove, "--yes"])).code, 0);
+    await until("no finding", async () => await finding() === undefined);
+  },
+);

@@ -125,7 +125,7 @@ Deno.test("a draft that a crash has left is deleted once it is old", async () =>
   assertEquals(drafts.map(({ name }) => join(site.directory, name)), [fresh]);
 });
 
-heavy.test("every node knows the last backup and the failures of the others", async () => {
+Deno.test("every node knows the last backup and the failures of the others", heavy, async () => {
   await using site = new InProcessCluster({ security: "none" });
   await site.startMember("n1", { "backup-dir": site.path("backups") });
   await site.startMember("n2", { "backup-dir": site.files.write("a file", "") });

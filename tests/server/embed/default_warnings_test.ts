@@ -103,14 +103,27 @@ const FILLING = `
   setInterval(() => {}, 1_000);
 `;
 
-slow.test("only a store in trouble and without onEvent prints a warning, once", async () => {
-  using directory = new TemporaryDirectory();
-  const args = ["run", "-qA", "--config", `${CHECKOUT}deno.json`, directory.write("a.js", FILLING)];
-  await using program = new Program(Deno.execPath(), args, { cwd: directory.path });
-  await until("three warnings", () => program.hasEnded || program.stderr.split("loud-").length > 3);
-  const lines = program.stderr.trimEnd().split("\n").sort();
-  assertEquals([lines.length, program.stdout], [3, ""], program.stderr);
-  assertMatch(lines[0]!, /^RaftKV: Cannot save a backup: .*`backupDir`.*"loud-backup"\)$/);
-  const places = lines.slice(1).map((line) => /nearly full.*directory "(.*)"\)$/.exec(line)?.[1]);
-  assertEquals(places.sort(), ["loud-native", "loud-shared"]);
-});
+Deno.test(
+  "[system] only a store in trouble and without onEvent prints a warning, once",
+  slow,
+  async () => {
+    using directory = new TemporaryDirectory();
+    const args = [
+      "run",
+      "-qA",
+      "--config",
+      `${CHECKOUT}deno.json`,
+      directory.write("a.js", FILLING),
+    ];
+    await using program = new Program(Deno.execPath(), args, { cwd: directory.path });
+    await until(
+      "three warnings",
+      () => program.hasEnded || program.stderr.split("loud-").length > 3,
+    );
+    const lines = program.stderr.trimEnd().split("\n").sort();
+    assertEquals([lines.length, program.stdout], [3, ""], program.stderr);
+    assertMatch(lines[0]!, /^RaftKV: Cannot save a backup: .*`backupDir`.*"loud-backup"\)$/);
+    const places = lines.slice(1).map((line) => /nearly full.*directory "(.*)"\)$/.exec(line)?.[1]);
+    assertEquals(places.sort(), ["loud-native", "loud-shared"]);
+  },
+);

@@ -116,44 +116,50 @@ Deno.test("a machine of one's own is durable, and answers in the terms of its fu
   await Deno.remove(directory, { recursive: true });
 });
 
-heavy.test("three nodes keep a machine together, whoever is asked and whoever leads", async () => {
-  const directory = await Deno.makeTempDir();
-  using ports = new Ports();
-  const addresses = ports.numbers.slice(0, 3).map((port) => `127.0.0.1:${port}`);
-  const members = Object.fromEntries(addresses.map((each, at) => [`n${at + 1}`, `http://${each}`]));
-  const groups = await Promise.all(addresses.map((listen, at) =>
-    RaftKV.openMachine(bank, {
-      id: `n${at + 1}`,
-      directory: `${directory}/n${at + 1}`,
-      listen,
-      members,
-      timeoutMs: 30_000,
-    })
-  ));
-  const [first, second, third] = groups as [typeof groups[0], typeof groups[0], typeof groups[0]];
-  assertEquals(await first.propose({ from: "a", to: "b", amount: 10 }), 90);
-  assertEquals(await second.propose({ from: "a", to: "b", amount: 10 }), 80);
-  assertEquals(await third.query("a"), 80);
-  await first.close();
-  assertEquals(await second.propose({ from: "a", to: "b", amount: 10 }), 70);
-  await second.close();
-  // No leader can be elected any more.
-  const enough = new DOMException("Enough", "AbortError");
-  for (
-    const call of [
-      (signal: AbortSignal) => third.propose({ from: "a", to: "b", amount: 10 }, { signal }),
-      (signal: AbortSignal) => third.query("a", { signal }),
-    ]
-  ) {
-    const giveUp = new AbortController();
-    const waiting = call(giveUp.signal);
-    giveUp.abort(enough);
-    assertEquals(await waiting.catch((reason) => reason), enough);
-    assertEquals(await call(giveUp.signal).catch((reason) => reason), enough);
-  }
-  await third.close();
-  await Deno.remove(directory, { recursive: true });
-});
+Deno.test(
+  "three nodes keep a machine together, whoever is asked and whoever leads",
+  heavy,
+  async () => {
+    const directory = await Deno.makeTempDir();
+    using ports = new Ports();
+    const addresses = ports.numbers.slice(0, 3).map((port) => `127.0.0.1:${port}`);
+    const members = Object.fromEntries(
+      addresses.map((each, at) => [`n${at + 1}`, `http://${each}`]),
+    );
+    const groups = await Promise.all(addresses.map((listen, at) =>
+      RaftKV.openMachine(bank, {
+        id: `n${at + 1}`,
+        directory: `${directory}/n${at + 1}`,
+        listen,
+        members,
+        timeoutMs: 30_000,
+      })
+    ));
+    const [first, second, third] = groups as [typeof groups[0], typeof groups[0], typeof groups[0]];
+    assertEquals(await first.propose({ from: "a", to: "b", amount: 10 }), 90);
+    assertEquals(await second.propose({ from: "a", to: "b", amount: 10 }), 80);
+    assertEquals(await third.query("a"), 80);
+    await first.close();
+    assertEquals(await second.propose({ from: "a", to: "b", amount: 10 }), 70);
+    await second.close();
+    // No leader can be elected any more.
+    const enough = new DOMException("Enough", "AbortError");
+    for (
+      const call of [
+        (signal: AbortSignal) => third.propose({ from: "a", to: "b", amount: 10 }, { signal }),
+        (signal: AbortSignal) => third.query("a", { signal }),
+      ]
+    ) {
+      const giveUp = new AbortController();
+      const waiting = call(giveUp.signal);
+      giveUp.abort(enough);
+      assertEquals(await waiting.catch((reason) => reason), enough);
+      assertEquals(await call(giveUp.signal).catch((reason) => reason), enough);
+    }
+    await third.close();
+    await Deno.remove(directory, { recursive: true });
+  },
+);
 
 Deno.test("the verifier refuses a snapshot that the program cannot restore, and changes no state", () => {
   const machineOf = (state: string) =>

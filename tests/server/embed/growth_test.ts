@@ -19,35 +19,42 @@ async function printedOptions(ports: readonly number[]): Promise<OpenOptions[]> 
   return (await import(`data:text/javascript,${encodeURIComponent(source)}`)).default;
 }
 
-heavy.test("a store that ran without a port grows to three nodes, and loses nothing", async () => {
-  using root = new TemporaryDirectory();
-  using ports = new Ports();
-  await using nodes = new AsyncDisposableStack();
-  const open = async (host: number, options: OpenOptions) =>
-    nodes.use(
-      await RaftKV.open({ ...options, directory: `${root.path}/${host}`, timeoutMs: 60_000 }),
-    );
-  const [withPort = {}, joining = {}] = await printedOptions(ports.numbers);
-  const joiningAt = (host: number) => ({ ...joining, listen: `127.0.0.1:${ports.numbers[host]}` });
+Deno.test(
+  "a store that ran without a port grows to three nodes, and loses nothing",
+  heavy,
+  async () => {
+    using root = new TemporaryDirectory();
+    using ports = new Ports();
+    await using nodes = new AsyncDisposableStack();
+    const open = async (host: number, options: OpenOptions) =>
+      nodes.use(
+        await RaftKV.open({ ...options, directory: `${root.path}/${host}`, timeoutMs: 60_000 }),
+      );
+    const [withPort = {}, joining = {}] = await printedOptions(ports.numbers);
+    const joiningAt = (host: number) => ({
+      ...joining,
+      listen: `127.0.0.1:${ports.numbers[host]}`,
+    });
 
-  const alone = await open(0, {});
-  const { modRevision } = await alone.put("name", "kept", { ttl: 600 });
-  const lease = (await alone.get("name"))?.lease;
-  await alone.close();
+    const alone = await open(0, {});
+    const { modRevision } = await alone.put("name", "kept", { ttl: 600 });
+    const lease = (await alone.get("name"))?.lease;
+    await alone.close();
 
-  const first = await open(0, withPort);
-  const others = await Promise.all([open(1, joining), open(2, joiningAt(2))]);
-  await until("three voters", async () => {
-    const { members } = await first.members();
-    return members.filter(({ role }) => role === "voter").length === 3;
-  });
-  await first.close();
-  for (const kv of others) {
-    const found = await kv.get("name");
-    assertEquals([found?.value, found?.modRevision, found?.lease], ["kept", modRevision, lease]);
-    await kv.put("later", kv.node.nodeId);
-  }
+    const first = await open(0, withPort);
+    const others = await Promise.all([open(1, joining), open(2, joiningAt(2))]);
+    await until("three voters", async () => {
+      const { members } = await first.members();
+      return members.filter(({ role }) => role === "voter").length === 3;
+    });
+    await first.close();
+    for (const kv of others) {
+      const found = await kv.get("name");
+      assertEquals([found?.value, found?.modRevision, found?.lease], ["kept", modRevision, lease]);
+      await kv.put("later", kv.node.nodeId);
+    }
 
-  const again = await open(0, joiningAt(0));
-  assertEquals([again.node.nodeId, await again.count()], ["n1", 2]);
-});
+    const again = await open(0, joiningAt(0));
+    assertEquals([again.node.nodeId, await again.count()], ["n1", 2]);
+  },
+);

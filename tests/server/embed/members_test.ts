@@ -56,24 +56,28 @@ class Places extends AsyncDisposableStack {
 /** No election can come before the answer of the member with the data. */
 const PATIENT = { "election-timeout-ms-min": 20_000, "election-timeout-ms-max": 25_000 };
 
-slow.test("a member of a program's own machine heals after the others have restarted", async () => {
-  await using places = new Places();
-  const open = async (at: number) =>
-    places.use(
-      await RaftKV.openMachine(counter, { ...places.optionsOf(at), settings: { heal: "on" } }),
-    );
-  const groups = await Promise.all([0, 1, 2].map(open));
-  for (const group of groups) await group.propose(1);
-  for (const group of groups) await group.close();
-  await Deno.remove(`${places.root}/2`, { recursive: true });
-  const [first, , third] = await Promise.all([0, 1, 2].map(open));
-  await until("a vote", () => places.events.some(({ kind }) => kind === "votes"));
-  await first!.close();
-  await until("a majority with the healed member", async () => await third!.query(null) === 3);
-  const stranger = await third!.node.fetch(new Request("http://node.test/cluster/members"));
-  assertEquals(stranger.status, 401);
-  assertStringIncludes(await stranger.text(), "neither a root token nor a secret");
-});
+Deno.test(
+  "[system] a member of a program's own machine heals after the others have restarted",
+  slow,
+  async () => {
+    await using places = new Places();
+    const open = async (at: number) =>
+      places.use(
+        await RaftKV.openMachine(counter, { ...places.optionsOf(at), settings: { heal: "on" } }),
+      );
+    const groups = await Promise.all([0, 1, 2].map(open));
+    for (const group of groups) await group.propose(1);
+    for (const group of groups) await group.close();
+    await Deno.remove(`${places.root}/2`, { recursive: true });
+    const [first, , third] = await Promise.all([0, 1, 2].map(open));
+    await until("a vote", () => places.events.some(({ kind }) => kind === "votes"));
+    await first!.close();
+    await until("a majority with the healed member", async () => await third!.query(null) === 3);
+    const stranger = await third!.node.fetch(new Request("http://node.test/cluster/members"));
+    assertEquals(stranger.status, 401);
+    assertStringIncludes(await stranger.text(), "neither a root token nor a secret");
+  },
+);
 
 Deno.test("empty nodes found no store beside a program that ran alone, which serves on", async () => {
   await using places = new Places();
@@ -107,16 +111,20 @@ Deno.test("empty nodes that heal are refused beside a program that ran alone", a
   assertEquals((await first.get("name"))?.value, "kept");
 });
 
-slow.test("empty nodes found no store while the member with the data refuses to start", async () => {
-  await using places = new Places();
-  await places.runAlone();
-  const ids = ["a", "b", "c"];
-  const settings = { "election-timeout-ms-min": 4_000, "election-timeout-ms-max": 8_000 };
-  const open = () => RaftKV.open({ ...places.optionsOf(0, ids), settings });
-  const refused = assertRejects(open, Error, "n1");
-  await places.advised("list_ignored", 1);
-  for (const at of [1, 2]) {
-    places.use(await RaftKV.open({ ...places.optionsOf(at, ids), settings: PATIENT }));
-  }
-  await places.advised("failed", 2).finally(() => refused);
-});
+Deno.test(
+  "[system] empty nodes found no store while the member with the data refuses to start",
+  slow,
+  async () => {
+    await using places = new Places();
+    await places.runAlone();
+    const ids = ["a", "b", "c"];
+    const settings = { "election-timeout-ms-min": 4_000, "election-timeout-ms-max": 8_000 };
+    const open = () => RaftKV.open({ ...places.optionsOf(0, ids), settings });
+    const refused = assertRejects(open, Error, "n1");
+    await places.advised("list_ignored", 1);
+    for (const at of [1, 2]) {
+      places.use(await RaftKV.open({ ...places.optionsOf(at, ids), settings: PATIENT }));
+    }
+    await places.advised("failed", 2).finally(() => refused);
+  },
+);

@@ -128,7 +128,7 @@ Deno.test("the secret is an option, a setting or a file", () => {
   }
 });
 
-heavy.test("a root token closes the store to others, as a value or in a file", async () => {
+Deno.test("a root token closes the store to others, as a value or in a file", heavy, async () => {
   using directory = new TemporaryDirectory();
   const rootTokenFile = `${directory.path}/token`;
   Deno.writeTextFileSync(rootTokenFile, TOKEN);

@@ -78,8 +78,9 @@ const DENO_KV = {
 };
 
 for (const [opener, { edit, count, read }] of Object.entries({ open: NATIVE, openKv: DENO_KV })) {
-  needs(LINUX).test(
-    `the threads of deno serve --parallel share one RaftKV.${opener}, and exit on SIGTERM`,
+  Deno.test(
+    `[system] the threads of deno serve --parallel share one RaftKV.${opener}, and exit on SIGTERM`,
+    needs(LINUX),
     async () => {
       using app = new App(edit);
       app.directory.write(
@@ -110,7 +111,7 @@ for (const [opener, { edit, count, read }] of Object.entries({ open: NATIVE, ope
   );
 }
 
-slow.test("a reload of the guide's reloaded_store.ts keeps its store", async () => {
+Deno.test("[system] a reload of the guide's reloaded_store.ts keeps its store", slow, async () => {
   using app = new App();
   app.directory.write(
     "main.js",

@@ -117,12 +117,12 @@ async function compareWithDeno(store: Store): Promise<void> {
   );
 }
 
-heavy.test("concurrent writes on RaftKV.openKv end as on Deno's own database", async () => {
+Deno.test("concurrent writes on RaftKV.openKv end as on Deno's own database", heavy, async () => {
   await using kv = await RaftKV.openKv(PATIENT);
   await compareWithDeno(denoKvStore(kv));
 });
 
-heavy.test("concurrent writes on RaftKV.open end as on Deno's own database", async () => {
+Deno.test("concurrent writes on RaftKV.open end as on Deno's own database", heavy, async () => {
   await using kv = await RaftKV.open(PATIENT);
   await compareWithDeno(nativeStore(kv));
 });

@@ -32,8 +32,9 @@ function comparable(step: Step, answer: Answer): Answer {
   return isPast && "revision" in answer ? { ...answer, revision: 0 } : answer;
 }
 
-needs(ETCD).test(
-  `etcd and RaftKV give the same answers to ${steps} random requests (seed ${seed})`,
+Deno.test(
+  `[system] etcd and RaftKV give the same answers to ${steps} random requests (seed ${seed})`,
+  needs(ETCD),
   async () => {
     await using etcdCluster = await EtcdCluster.start({ program: ETCD, size: 1 });
     await using cluster = await Cluster.start([], { size: 1 });

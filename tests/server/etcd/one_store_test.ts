@@ -63,7 +63,7 @@ Deno.test("both APIs read each other's keys, history and leases", async () => {
   assertEquals(await kv.get("session"), null);
 });
 
-heavy.test("the watches of each API get the writes of the other", async () => {
+Deno.test("the watches of each API get the writes of the other", heavy, async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   const kv = site.connect(node);
@@ -121,42 +121,46 @@ Deno.test("a full quota refuses both APIs, and is etcd's alarm until keys are de
   assertEquals((await etcd.call("alarm")).alarms, undefined);
 });
 
-heavy.test("etcd's larger keys, values and deletions pass restart, snapshot, backup and export", async () => {
-  await using site = new InProcessCluster();
-  let node = await site.start();
-  using etcd = new Gateway(node.url);
-  await etcd.call("grant", { ID: LEASE, TTL: 600 });
-  await etcd.call("put", { key: "session", lease: LEASE });
-  for (const pair of [...LARGE, { key: "\xff\0" }]) await etcd.call("put", pair);
-  const puts = Array.from({ length: 4_200 }, (_, at) => ({ request_put: { key: `many/${at}` } }));
-  while (puts.length > 0) await etcd.call("txn", { success: puts.splice(0, 128) });
-  const deletion = await etcd.call("deleteRange", prefix("many/"));
-  assertEquals(deletion.deleted, "4200");
-  const [records, before] = [await recordsOf(node), revisionOf(deletion) - 1];
-  assertEquals(records.length, 5);
+Deno.test(
+  "etcd's larger keys, values and deletions pass restart, snapshot, backup and export",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    let node = await site.start();
+    using etcd = new Gateway(node.url);
+    await etcd.call("grant", { ID: LEASE, TTL: 600 });
+    await etcd.call("put", { key: "session", lease: LEASE });
+    for (const pair of [...LARGE, { key: "\xff\0" }]) await etcd.call("put", pair);
+    const puts = Array.from({ length: 4_200 }, (_, at) => ({ request_put: { key: `many/${at}` } }));
+    while (puts.length > 0) await etcd.call("txn", { success: puts.splice(0, 128) });
+    const deletion = await etcd.call("deleteRange", prefix("many/"));
+    assertEquals(deletion.deleted, "4200");
+    const [records, before] = [await recordsOf(node), revisionOf(deletion) - 1];
+    assertEquals(records.length, 5);
 
-  for (const hasSnapshot of [false, true]) {
-    if (hasSnapshot) await command(node, "snapshot take");
-    await node.close();
-    node = await site.start();
-    assertEquals(await recordsOf(node), records);
-    using again = new Gateway(node.url);
-    const past = await again.call("range", { ...ALL_KEYS, revision: before, count_only: true });
-    assertEquals(past.count, "4205");
-  }
+    for (const hasSnapshot of [false, true]) {
+      if (hasSnapshot) await command(node, "snapshot take");
+      await node.close();
+      node = await site.start();
+      assertEquals(await recordsOf(node), records);
+      using again = new Gateway(node.url);
+      const past = await again.call("range", { ...ALL_KEYS, revision: before, count_only: true });
+      assertEquals(past.count, "4205");
+    }
 
-  await command(node, `snapshot save ${site.path("backup")}`);
-  const place = ["--data", site.path("n2"), "--id", "n2", "--cluster", "n2=http://127.0.0.1:1"];
-  assertEquals((await raftkv(["snapshot", "restore", site.path("backup"), ...place])).code, 0);
-  assertEquals(await recordsOf(await site.start({ id: "n2" })), records);
+    await command(node, `snapshot save ${site.path("backup")}`);
+    const place = ["--data", site.path("n2"), "--id", "n2", "--cluster", "n2=http://127.0.0.1:1"];
+    assertEquals((await raftkv(["snapshot", "restore", site.path("backup"), ...place])).code, 0);
+    assertEquals(await recordsOf(await site.start({ id: "n2" })), records);
 
-  const empty = await site.start({ id: "n3", data: ":memory:" });
-  assert(
-    (await command(empty, "import -", await command(node, "export"))).includes("skipped 1 key"),
-  );
-  const pairsOf = (all: typeof records) => all.map(({ key, value }) => [key, value]);
-  assertEquals(pairsOf(await recordsOf(empty)), pairsOf(records.filter(({ lease }) => !lease)));
-});
+    const empty = await site.start({ id: "n3", data: ":memory:" });
+    assert(
+      (await command(empty, "import -", await command(node, "export"))).includes("skipped 1 key"),
+    );
+    const pairsOf = (all: typeof records) => all.map(({ key, value }) => [key, value]);
+    assertEquals(pairsOf(await recordsOf(empty)), pairsOf(records.filter(({ lease }) => !lease)));
+  },
+);
 
 Deno.test("each native reader shows keys that are too long for it, or not UTF-8", async () => {
   await using site = new InProcessCluster();

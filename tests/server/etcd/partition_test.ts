@@ -35,63 +35,75 @@ async function startCluster() {
   };
 }
 
-heavy.test("only a serializable read is answered from the state of a node that is cut off", async () => {
-  await using cluster = await startCluster();
-  const { links, cutOff, other } = cluster;
-  const id = await cluster.grant();
-  await cutOff.call("put", { key: "k", value: "old" });
-  links.hold(BOTH_WAYS);
-  await other.call("put", { key: "k", value: "new" });
-  await other.call("leaseRevoke", { id });
-  const range = cutOff.call("range", { key: "k" });
-  const txn = cutOff.call("txn", { success: [{ requestRange: { key: "k" } }] });
-  const lease = cutOff.call("leaseTimeToLive", { id });
-  const local = await cutOff.call("range", { key: "k", serializable: true });
-  links.release();
-  const ranges = [local, await range, (await txn).responses[0]!.responseRange!];
-  assertEquals(ranges.map(({ kvs }) => text(kvs[0]!.value)), ["old", "new", "new"]);
-  assertEquals((await lease).ttl, -1);
-});
+Deno.test(
+  "only a serializable read is answered from the state of a node that is cut off",
+  heavy,
+  async () => {
+    await using cluster = await startCluster();
+    const { links, cutOff, other } = cluster;
+    const id = await cluster.grant();
+    await cutOff.call("put", { key: "k", value: "old" });
+    links.hold(BOTH_WAYS);
+    await other.call("put", { key: "k", value: "new" });
+    await other.call("leaseRevoke", { id });
+    const range = cutOff.call("range", { key: "k" });
+    const txn = cutOff.call("txn", { success: [{ requestRange: { key: "k" } }] });
+    const lease = cutOff.call("leaseTimeToLive", { id });
+    const local = await cutOff.call("range", { key: "k", serializable: true });
+    links.release();
+    const ranges = [local, await range, (await txn).responses[0]!.responseRange!];
+    assertEquals(ranges.map(({ kvs }) => text(kvs[0]!.value)), ["old", "new", "new"]);
+    assertEquals((await lease).ttl, -1);
+  },
+);
 
-heavy.test("a node that is cut off grants no lock whose lease has ended elsewhere", async () => {
-  await using cluster = await startCluster();
-  const { links, cutOff, other, grant } = cluster;
-  const { key } = await other.call("lock", { name: "q", lease: await grant() });
-  const id = await grant();
-  const waiting = cutOff.call("lock", { name: "q", lease: id });
-  await cluster.untilQueued(2);
-  // Its contender has its response, and n1 learns that it is first, but not that it has lost its lease.
-  await cutOff.call("put", { key: "k" });
-  links.hold((from) => from === "n1");
-  await other.call("unlock", { key });
-  await other.call("put", { key: "k" });
-  await cluster.untilQueued(1);
-  links.hold(BOTH_WAYS);
-  await other.call("leaseRevoke", { id });
-  await other.call("lock", { name: "q", lease: await grant() });
-  links.release();
-  await assertRejects(() => waiting, Error, "expired");
-});
-
-for (const method of ["lock", "campaign"] as const) {
-  heavy.test(`an abandoned ${method} leaves the key with which a later call has won at another node`, async () => {
+Deno.test(
+  "a node that is cut off grants no lock whose lease has ended elsewhere",
+  heavy,
+  async () => {
     await using cluster = await startCluster();
     const { links, cutOff, other, grant } = cluster;
-    const [first, lease] = [await grant(), await grant()];
-    await other.call(method, { name: "q", lease: first });
-    const abandoned = cutOff.open(method).send({ name: "q", lease }).end();
+    const { key } = await other.call("lock", { name: "q", lease: await grant() });
+    const id = await grant();
+    const waiting = cutOff.call("lock", { name: "q", lease: id });
     await cluster.untilQueued(2);
+    // Its contender has its response, and n1 learns that it is first, but not that it has lost its lease.
     await cutOff.call("put", { key: "k" });
+    links.hold((from) => from === "n1");
+    await other.call("unlock", { key });
+    await other.call("put", { key: "k" });
+    await cluster.untilQueued(1);
     links.hold(BOTH_WAYS);
-    abandoned.stream.close(8);
-    await other.call("leaseRevoke", { id: first });
-    await other.call(method, { name: "q", lease });
-    await cluster.queued();
+    await other.call("leaseRevoke", { id });
+    await other.call("lock", { name: "q", lease: await grant() });
     links.release();
-    // n1 forwards this write after its deletion.
-    await cutOff.call("put", { key: "k" });
-    assertEquals(await cluster.queued(), [lease]);
-  });
+    await assertRejects(() => waiting, Error, "expired");
+  },
+);
+
+for (const method of ["lock", "campaign"] as const) {
+  Deno.test(
+    `an abandoned ${method} leaves the key with which a later call has won at another node`,
+    heavy,
+    async () => {
+      await using cluster = await startCluster();
+      const { links, cutOff, other, grant } = cluster;
+      const [first, lease] = [await grant(), await grant()];
+      await other.call(method, { name: "q", lease: first });
+      const abandoned = cutOff.open(method).send({ name: "q", lease }).end();
+      await cluster.untilQueued(2);
+      await cutOff.call("put", { key: "k" });
+      links.hold(BOTH_WAYS);
+      abandoned.stream.close(8);
+      await other.call("leaseRevoke", { id: first });
+      await other.call(method, { name: "q", lease });
+      await cluster.queued();
+      links.release();
+      // n1 forwards this write after its deletion.
+      await cutOff.call("put", { key: "k" });
+      assertEquals(await cluster.queued(), [lease]);
+    },
+  );
 }
 
 Deno.test("a holder that asks another node again, and gives up there, keeps its lock", async () => {
@@ -110,17 +122,21 @@ Deno.test("a holder that asks another node again, and gives up there, keeps its 
   assertEquals(await cluster.queued(), [lease]);
 });
 
-heavy.test("a later call that gives up while it waits takes the shared key out of the queue", async () => {
-  await using cluster = await startCluster();
-  const { cutOff, other, grant } = cluster;
-  await other.call("lock", { name: "q", lease: await grant() });
-  const request = { name: "q", lease: await grant() };
-  const earlier = cutOff.open("lock").send(request).end();
-  await cluster.untilQueued(2);
-  const later = other.open("lock").send(request).end();
-  await until("the later call to take the key over", async () => {
-    return (await other.call("range", QUEUE)).kvs.some(({ version }) => version === 2);
-  });
-  for (const { stream } of [earlier, later]) stream.close(8);
-  await cluster.untilQueued(1);
-});
+Deno.test(
+  "a later call that gives up while it waits takes the shared key out of the queue",
+  heavy,
+  async () => {
+    await using cluster = await startCluster();
+    const { cutOff, other, grant } = cluster;
+    await other.call("lock", { name: "q", lease: await grant() });
+    const request = { name: "q", lease: await grant() };
+    const earlier = cutOff.open("lock").send(request).end();
+    await cluster.untilQueued(2);
+    const later = other.open("lock").send(request).end();
+    await until("the later call to take the key over", async () => {
+      return (await other.call("range", QUEUE)).kvs.some(({ version }) => version === 2);
+    });
+    for (const { stream } of [earlier, later]) stream.close(8);
+    await cluster.untilQueued(1);
+  },
+);

@@ -32,21 +32,25 @@ Deno.test("the limits of operations and bytes are etcd's, until settings raise t
   }
 });
 
-slow.test("the largest transaction reaches all members, and a larger entry is refused", async () => {
-  await using site = new InProcessCluster();
-  const nodes = await site.startMembers(IDS, RAISED);
-  await site.connect(nodes[0]!).put("ready", true);
-  for (const { url } of nodes) {
-    using etcd = new GrpcClient(url);
-    assertEquals((await etcd.call("txn", putsOf(1_024, "x".repeat(3_880)))).message, undefined);
-    assertEquals((await etcd.call("txn", putsOf(1_025))).message, TOO_MANY);
-    // In the log each of these keys also has the end of its range.
-    const deletion = (at: number) => ({ request_delete_range: { key: `${at}`.padEnd(16_000) } });
-    const deletions = { success: Array.from({ length: 200 }, (_, at) => deletion(at)) };
-    assertEquals((await etcd.call("txn", deletions)).message, TOO_LARGE);
-  }
-  for (const node of nodes) assertEquals(await site.connect(node).count({ prefix: "k" }), 1_024);
-});
+Deno.test(
+  "[system] the largest transaction reaches all members, and a larger entry is refused",
+  slow,
+  async () => {
+    await using site = new InProcessCluster();
+    const nodes = await site.startMembers(IDS, RAISED);
+    await site.connect(nodes[0]!).put("ready", true);
+    for (const { url } of nodes) {
+      using etcd = new GrpcClient(url);
+      assertEquals((await etcd.call("txn", putsOf(1_024, "x".repeat(3_880)))).message, undefined);
+      assertEquals((await etcd.call("txn", putsOf(1_025))).message, TOO_MANY);
+      // In the log each of these keys also has the end of its range.
+      const deletion = (at: number) => ({ request_delete_range: { key: `${at}`.padEnd(16_000) } });
+      const deletions = { success: Array.from({ length: 200 }, (_, at) => deletion(at)) };
+      assertEquals((await etcd.call("txn", deletions)).message, TOO_LARGE);
+    }
+    for (const node of nodes) assertEquals(await site.connect(node).count({ prefix: "k" }), 1_024);
+  },
+);
 
 async function post(url: string, body = "{}", headers = {}) {
   const response = await fetch(url, { method: "POST", body, headers });

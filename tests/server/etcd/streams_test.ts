@@ -31,25 +31,31 @@ async function untilProgress(stream: ClientCall<"watch">) {
   }
 }
 
-heavy.test("progress comes after all events up to its revision, and before any later one", async () => {
-  await using store = await startStore();
-  const { grpc } = store;
-  // More revisions than a watch reads in one turn.
-  for (let batch = 0; batch < 20; batch++) {
-    await Promise.all(Array.from({ length: 20 }, (_, at) => grpc.call("put", { key: `a/${at}` })));
-  }
-  const stream = grpc.open("watch");
-  stream.send({ createRequest: { key: "idle", startRevision: 2 } });
-  stream.send({ createRequest: { key: "a/", rangeEnd: "a0", startRevision: 2 } });
-  const seen: number[] = [];
-  for (let round = 0; round < 20; round++) {
-    const writes = Array.from({ length: 5 }, () => grpc.call("put", { key: "a/more" }));
-    const { revisions, revision } = await untilProgress(stream.send({ progressRequest: {} }));
-    seen.push(...revisions);
-    assertEquals(seen, Array.from({ length: revision - 1 }, (_, at) => at + 2));
-    await Promise.all(writes);
-  }
-});
+Deno.test(
+  "progress comes after all events up to its revision, and before any later one",
+  heavy,
+  async () => {
+    await using store = await startStore();
+    const { grpc } = store;
+    // More revisions than a watch reads in one turn.
+    for (let batch = 0; batch < 20; batch++) {
+      await Promise.all(
+        Array.from({ length: 20 }, (_, at) => grpc.call("put", { key: `a/${at}` })),
+      );
+    }
+    const stream = grpc.open("watch");
+    stream.send({ createRequest: { key: "idle", startRevision: 2 } });
+    stream.send({ createRequest: { key: "a/", rangeEnd: "a0", startRevision: 2 } });
+    const seen: number[] = [];
+    for (let round = 0; round < 20; round++) {
+      const writes = Array.from({ length: 5 }, () => grpc.call("put", { key: "a/more" }));
+      const { revisions, revision } = await untilProgress(stream.send({ progressRequest: {} }));
+      seen.push(...revisions);
+      assertEquals(seen, Array.from({ length: revision - 1 }, (_, at) => at + 2));
+      await Promise.all(writes);
+    }
+  },
+);
 
 Deno.test("every event of a large deletion has its previous value, in fragments if asked", async () => {
   await using store = await startStore();

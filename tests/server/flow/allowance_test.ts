@@ -16,6 +16,7 @@ import { connect, withNode } from "../ws_client.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { heavy } from "../../support/heavy.ts";
 import { unlessWindows } from "../../support/windows.ts";
+import { quick } from "../../support/test_options.ts";
 
 const MIB = 2 ** 20;
 const VALUE_BYTES = 1_000_000;
@@ -43,28 +44,32 @@ const PUTS = {
 };
 
 for (const [name, put] of Object.entries(PUTS)) {
-  heavy.test(`${name}: a burst above the budget waits unread, and small writes pass it`, async () => {
-    const budget = new CountingBudget(16 * MIB, systemHost.clock);
-    await withNode(async ({ url, service }) => {
-      service.budget = budget;
-      const propose = service.proposeThen.bind(service);
-      const held: Parameters<typeof propose>[] = [];
-      service.proposeThen = (...call) => void held.push(call);
-      const puts = Array.from({ length: CLIENTS }, () => put(url, "v".repeat(VALUE_BYTES)));
-      await until(
-        "half of the budget to be in work",
-        () => budget.reservations === CLIENTS && held.length * VALUE_BYTES > budget.sizeBytes / 2,
-      );
-      service.proposeThen = propose;
-      assertEquals(await put(url, "small"), undefined);
-      const readBytes = (held.length + service.proposals.length - 1) * VALUE_BYTES;
-      assert(readBytes <= budget.sizeBytes, `${readBytes} bytes were read`);
-      assert(!budget.maybeTake(budget.sizeBytes / 2), "The writes in work do not count");
-      for (const call of held) propose(...call);
-      assertEquals(new Set(await Promise.all(puts)), new Set([undefined]));
-    }, { listener: { budget } });
-    assertEquals([budget.maybeTake(budget.sizeBytes), budget.maybeTake(1)], [true, false]);
-  });
+  Deno.test(
+    `${name}: a burst above the budget waits unread, and small writes pass it`,
+    heavy,
+    async () => {
+      const budget = new CountingBudget(16 * MIB, systemHost.clock);
+      await withNode(async ({ url, service }) => {
+        service.budget = budget;
+        const propose = service.proposeThen.bind(service);
+        const held: Parameters<typeof propose>[] = [];
+        service.proposeThen = (...call) => void held.push(call);
+        const puts = Array.from({ length: CLIENTS }, () => put(url, "v".repeat(VALUE_BYTES)));
+        await until(
+          "half of the budget to be in work",
+          () => budget.reservations === CLIENTS && held.length * VALUE_BYTES > budget.sizeBytes / 2,
+        );
+        service.proposeThen = propose;
+        assertEquals(await put(url, "small"), undefined);
+        const readBytes = (held.length + service.proposals.length - 1) * VALUE_BYTES;
+        assert(readBytes <= budget.sizeBytes, `${readBytes} bytes were read`);
+        assert(!budget.maybeTake(budget.sizeBytes / 2), "The writes in work do not count");
+        for (const call of held) propose(...call);
+        assertEquals(new Set(await Promise.all(puts)), new Set([undefined]));
+      }, { listener: { budget } });
+      assertEquals([budget.maybeTake(budget.sizeBytes), budget.maybeTake(1)], [true, false]);
+    },
+  );
 }
 
 Deno.test("a reservation lapses for the next, and one that has ended takes nothing", async () => {
@@ -93,23 +98,27 @@ Deno.test("a body that has arrived waits for the budget for a time, while few ot
 });
 
 for (const http2 of [false, true]) {
-  const tests = http2 ? Deno : unlessWindows("partialWrites");
-  tests.test(`HTTP/${http2 ? 2 : 1}: a large response holds its window until it is sent`, async () => {
-    const trace: string[] = [];
-    const handle = ({ whenSent }: HttpRequest) => {
-      whenSent!(() => trace.push("sent"));
-      // No socket takes so much at once.
-      return ok("v".repeat(32 * MIB));
-    };
-    await withNode(async ({ url }) => {
-      using client = Deno.createHttpClient({ http1: !http2, http2 });
-      const [read, left] = [await fetch(url, { client }), await fetch(url, { client })];
-      assertEquals(trace, []);
-      await left.body!.cancel();
-      await read.bytes();
-      await until("both responses to end", () => trace.length === 2);
-    }, { listener: { handle } });
-  });
+  const options = http2 ? quick : unlessWindows("partialWrites");
+  Deno.test(
+    `HTTP/${http2 ? 2 : 1}: a large response holds its window until it is sent`,
+    options,
+    async () => {
+      const trace: string[] = [];
+      const handle = ({ whenSent }: HttpRequest) => {
+        whenSent!(() => trace.push("sent"));
+        // No socket takes so much at once.
+        return ok("v".repeat(32 * MIB));
+      };
+      await withNode(async ({ url }) => {
+        using client = Deno.createHttpClient({ http1: !http2, http2 });
+        const [read, left] = [await fetch(url, { client }), await fetch(url, { client })];
+        assertEquals(trace, []);
+        await left.body!.cancel();
+        await read.bytes();
+        await until("both responses to end", () => trace.length === 2);
+      }, { listener: { handle } });
+    },
+  );
 }
 
 Deno.test("an idle connection keeps no body", async () => {

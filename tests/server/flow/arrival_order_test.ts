@@ -54,27 +54,32 @@ function framesOf(stream: number, { head, body }: Put): number[] {
 }
 
 for (const [name, putOf] of Object.entries(PUTS)) {
-  heavy.test(`writes over ${name} keep their order, also around refused and unfinished ones`, async () => {
-    await using site = new InProcessCluster();
-    const node = await site.start();
-    const kv = site.connect(node);
-    await kv.put("ready", true);
-    const keys = SIZES.map((_, at) => `k${10 + at}`);
-    const puts = keys.map((key, at) => putOf(key, "v".repeat(SIZES[at]!)));
-    const refused = {
-      ...putOf("refused", ""),
-      body: putOf("", "v".repeat(20_000)).body.fill(7, 5),
-    };
-    const unfinished = framesOf(1, putOf("unfinished", "v".repeat(20_000))).slice(0, -9);
-    const frames = puts.toSpliced(4, 0, refused).flatMap((put, at) => framesOf(2 * at + 3, put));
-    using client = await rawConnect(Number(new URL(node.url).port));
-    await writeAll(client, Uint8Array.from([h2.PREFACE, unfinished, frames].flat()));
+  Deno.test(
+    `writes over ${name} keep their order, also around refused and unfinished ones`,
+    heavy,
+    async () => {
+      await using site = new InProcessCluster();
+      const node = await site.start();
+      const kv = site.connect(node);
+      await kv.put("ready", true);
+      const keys = SIZES.map((_, at) => `k${10 + at}`);
+      const puts = keys.map((key, at) => putOf(key, "v".repeat(SIZES[at]!)));
+      const refused = {
+        ...putOf("refused", ""),
+        body: putOf("", "v".repeat(20_000)).body.fill(7, 5),
+      };
+      const unfinished = framesOf(1, putOf("unfinished", "v".repeat(20_000))).slice(0, -9);
+      const frames = puts.toSpliced(4, 0, refused).flatMap((put, at) => framesOf(2 * at + 3, put));
+      using client = await rawConnect(Number(new URL(node.url).port));
+      await writeAll(client, Uint8Array.from([h2.PREFACE, unfinished, frames].flat()));
 
-    const read = () => Promise.all(keys.map(async (key) => (await kv.get(key))?.modRevision ?? 0));
-    await until("all writes", async () => !(await read()).includes(0));
-    const revisions = await read();
-    assertEquals(revisions, revisions.toSorted((a, b) => a - b));
-  });
+      const read = () =>
+        Promise.all(keys.map(async (key) => (await kv.get(key))?.modRevision ?? 0));
+      await until("all writes", async () => !(await read()).includes(0));
+      const revisions = await read();
+      assertEquals(revisions, revisions.toSorted((a, b) => a - b));
+    },
+  );
 }
 
 Deno.test("a write that ends while it waits to be decoded is woken, and lets no later one overtake", async () => {

@@ -131,33 +131,41 @@ async function withoutWaiting<Result>(
 }
 
 for (const [name, read] of Object.entries(READS)) {
-  heavy.test(`frozen readers of ${name} delay no other, and get the state that they asked for`, async () => {
-    await using subject = await startSubject();
-    const expected = await (await read(subject))();
-    const budget = subject.setBudget(2 * MIB);
-    const frozen: (() => Promise<Buffer>)[] = [];
-    while (frozen.length < 6) frozen.push(await withoutWaiting(budget, read(subject)));
-    const other = subject.grpc();
-    await withoutWaiting(budget, other.call("range", RANGE));
-    const { header } = await other.call("deleteRange", { key: "\0", rangeEnd: "\0" });
-    await other.call("compact", { revision: header!.revision });
-    subject.clock.advance(60_000);
-    for (const finish of frozen) assert(expected.equals(await finish()));
-    await until("all windows to be free", () => hasNoWindows(budget));
-  });
+  Deno.test(
+    `frozen readers of ${name} delay no other, and get the state that they asked for`,
+    heavy,
+    async () => {
+      await using subject = await startSubject();
+      const expected = await (await read(subject))();
+      const budget = subject.setBudget(2 * MIB);
+      const frozen: (() => Promise<Buffer>)[] = [];
+      while (frozen.length < 6) frozen.push(await withoutWaiting(budget, read(subject)));
+      const other = subject.grpc();
+      await withoutWaiting(budget, other.call("range", RANGE));
+      const { header } = await other.call("deleteRange", { key: "\0", rangeEnd: "\0" });
+      await other.call("compact", { revision: header!.revision });
+      subject.clock.advance(60_000);
+      for (const finish of frozen) assert(expected.equals(await finish()));
+      await until("all windows to be free", () => hasNoWindows(budget));
+    },
+  );
 }
 
 for (const [name, read] of Object.entries({ ...READS, ...BACKUPS, "a write": WRITE })) {
-  heavy.test(`a stalled reader of ${name} is evicted when another needs its window`, async () => {
-    await using subject = await startSubject();
-    // It has space for two windows.
-    const budget = subject.setBudget(MIB / 4);
-    const stalled = [await read(subject), await read(subject)];
-    await evictOne(subject, budget);
-    const ends = await Promise.allSettled(stalled.map((finish) => finish()));
-    assertEquals(ends.map(({ status }) => status).sort(), ["fulfilled", "rejected"]);
-    await until("all windows to be free", () => hasNoWindows(budget));
-  });
+  Deno.test(
+    `a stalled reader of ${name} is evicted when another needs its window`,
+    heavy,
+    async () => {
+      await using subject = await startSubject();
+      // It has space for two windows.
+      const budget = subject.setBudget(MIB / 4);
+      const stalled = [await read(subject), await read(subject)];
+      await evictOne(subject, budget);
+      const ends = await Promise.allSettled(stalled.map((finish) => finish()));
+      assertEquals(ends.map(({ status }) => status).sort(), ["fulfilled", "rejected"]);
+      await until("all windows to be free", () => hasNoWindows(budget));
+    },
+  );
 }
 
 /** Lets a further call wait, until the node has evicted a response in its favour. */
@@ -252,19 +260,27 @@ async function backupsUnderWrites(subject: Subject, { keyCount }: { keyCount: nu
   return backups;
 }
 
-heavy.test("backups that pin more than two copies of the store are evicted, but not the newest", async () => {
-  await using subject = await startSubject();
-  const backups = await backupsUnderWrites(subject, { keyCount: 20 });
-  await backups.pop()!();
-  await assertRejects(() => Promise.all(backups.map((finish) => finish())), Error, "too slowly");
-});
+Deno.test(
+  "backups that pin more than two copies of the store are evicted, but not the newest",
+  heavy,
+  async () => {
+    await using subject = await startSubject();
+    const backups = await backupsUnderWrites(subject, { keyCount: 20 });
+    await backups.pop()!();
+    await assertRejects(() => Promise.all(backups.map((finish) => finish())), Error, "too slowly");
+  },
+);
 
-heavy.test("backups outlast many writes to one key, since they pin only one of its values", async () => {
-  await using subject = await startSubject();
-  for (const finish of await backupsUnderWrites(subject, { keyCount: 1 })) {
-    assert((await finish()).includes("k/19"));
-  }
-});
+Deno.test(
+  "backups outlast many writes to one key, since they pin only one of its values",
+  heavy,
+  async () => {
+    await using subject = await startSubject();
+    for (const finish of await backupsUnderWrites(subject, { keyCount: 1 })) {
+      assert((await finish()).includes("k/19"));
+    }
+  },
+);
 
 Deno.test("frozen watchers at the gateway delay no other, whose long line is one chunk of HTTP/1.1", async () => {
   await using subject = await startSubject();

@@ -129,7 +129,7 @@ Deno.test("a write times out behind others that have more time", () => {
   assertEquals(subject.rejected, ["3 overloaded not_applied"]);
 });
 
-heavy.test("an expired write is freed, although its line never gets a turn", async () => {
+Deno.test("an expired write is freed, although its line never gets a turn", heavy, async () => {
   const { href } = new URL("./expired_writes.ts", import.meta.url);
   const args = ["run", "-A", "--v8-flags=--expose-gc", href];
   const { stdout } = await new Deno.Command(Deno.execPath(), { args, stderr: "inherit" }).output();

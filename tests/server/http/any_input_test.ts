@@ -17,21 +17,25 @@ const somePlace = fc.constantFrom(
 );
 const TEXTS = ["", " ", "-1", "0.5", "1e3", "9007199254740992", "9223372036854775808", "\0", "é"];
 
-heavy.test("a query that is right but for one parameter is refused, with nobody asked", async () => {
-  const { request, service, internalErrors } = appUnderTest();
-  await fc.assert(
-    fc.asyncProperty(
-      somePlace,
-      fc.oneof(fc.constantFrom(...TEXTS, "x".repeat(2_048_000)), fc.string({ unit: "binary" })),
-      async ({ path, name }, text) => {
-        fc.pre(text.isWellFormed() && !/^(?:\d+(?:\.\d+)?(?:ms|s)?|true|false)$/.test(text));
-        const answer = await request(`${path}?${name}=${encodeURIComponent(text)}`);
-        const { error } = await answer.json();
-        assertEquals(answer.status, 400, `${path} ${name}=${text.slice(0, 40)}`);
-        assert(["invalid_argument", "invalid_cursor"].includes(error.code), error.code);
-      },
-    ),
-    { numRuns: 300 },
-  );
-  assertEquals([service.reads, internalErrors], [[], []]);
-});
+Deno.test(
+  "a query that is right but for one parameter is refused, with nobody asked",
+  heavy,
+  async () => {
+    const { request, service, internalErrors } = appUnderTest();
+    await fc.assert(
+      fc.asyncProperty(
+        somePlace,
+        fc.oneof(fc.constantFrom(...TEXTS, "x".repeat(2_048_000)), fc.string({ unit: "binary" })),
+        async ({ path, name }, text) => {
+          fc.pre(text.isWellFormed() && !/^(?:\d+(?:\.\d+)?(?:ms|s)?|true|false)$/.test(text));
+          const answer = await request(`${path}?${name}=${encodeURIComponent(text)}`);
+          const { error } = await answer.json();
+          assertEquals(answer.status, 400, `${path} ${name}=${text.slice(0, 40)}`);
+          assert(["invalid_argument", "invalid_cursor"].includes(error.code), error.code);
+        },
+      ),
+      { numRuns: 300 },
+    );
+    assertEquals([service.reads, internalErrors], [[], []]);
+  },
+);

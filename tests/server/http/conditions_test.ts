@@ -33,41 +33,45 @@ for (const base of ["/kv", "/v1/kv"]) {
   });
 }
 
-heavy.test("conditions are lists of entity tags, strong for If-Match and weak for If-None-Match", async () => {
-  // The key is there, its last revision 2; 9 is that of no key.
-  const cases: readonly [headers: Record<string, string>, status: 200 | 412][] = [
-    [{ "if-match": '"9", "2"' }, 200],
-    [{ "if-match": '"2",,"9" , ' }, 200],
-    [{ "if-match": '"8", "9"' }, 412],
-    [{ "if-match": 'W/"2"' }, 412],
-    [{ "if-match": 'W/"2", "2"' }, 200],
-    [{ "if-match": '"abc"' }, 412],
-    [{ "if-match": '"a,b", "2"' }, 200],
-    [{ "if-match": '"02"' }, 412],
-    [{ "if-match": '"0"' }, 412],
-    [{ "if-match": '"9007199254740993"' }, 412],
-    [{ "if-none-match": '"8", "9"' }, 200],
-    [{ "if-none-match": '"9", "2"' }, 412],
-    [{ "if-none-match": 'W/"2"' }, 412],
-    [{ "if-none-match": '"abc"' }, 200],
-    [{ "if-match": '"2", "9"', "if-none-match": '"2"' }, 412],
-    [{ "if-match": '"2", "9"', "if-none-match": '"9"' }, 200],
-    [{ "if-match": '"2", "9"', "if-none-match": "*" }, 412],
-  ];
-  for (const [headers, status] of cases) {
-    for (const method of ["PUT", "DELETE"]) {
-      const app = appUnderTest();
-      await write(app, "/v1/kv/a", {});
-      const body = method === "PUT" ? { body: '{"value":2}' } : {};
-      const answer = await app.request("/v1/kv/a", { method, headers, ...body });
-      const said = `${method} ${JSON.stringify(headers)}`;
-      assertEquals(answer.status, status, said);
-      const found = await app.request("/v1/kv/a");
-      const isAsItWas = found.status === 200 && (await found.json()).value === 1;
-      assertEquals(isAsItWas, status === 412, said);
+Deno.test(
+  "conditions are lists of entity tags, strong for If-Match and weak for If-None-Match",
+  heavy,
+  async () => {
+    // The key is there, its last revision 2; 9 is that of no key.
+    const cases: readonly [headers: Record<string, string>, status: 200 | 412][] = [
+      [{ "if-match": '"9", "2"' }, 200],
+      [{ "if-match": '"2",,"9" , ' }, 200],
+      [{ "if-match": '"8", "9"' }, 412],
+      [{ "if-match": 'W/"2"' }, 412],
+      [{ "if-match": 'W/"2", "2"' }, 200],
+      [{ "if-match": '"abc"' }, 412],
+      [{ "if-match": '"a,b", "2"' }, 200],
+      [{ "if-match": '"02"' }, 412],
+      [{ "if-match": '"0"' }, 412],
+      [{ "if-match": '"9007199254740993"' }, 412],
+      [{ "if-none-match": '"8", "9"' }, 200],
+      [{ "if-none-match": '"9", "2"' }, 412],
+      [{ "if-none-match": 'W/"2"' }, 412],
+      [{ "if-none-match": '"abc"' }, 200],
+      [{ "if-match": '"2", "9"', "if-none-match": '"2"' }, 412],
+      [{ "if-match": '"2", "9"', "if-none-match": '"9"' }, 200],
+      [{ "if-match": '"2", "9"', "if-none-match": "*" }, 412],
+    ];
+    for (const [headers, status] of cases) {
+      for (const method of ["PUT", "DELETE"]) {
+        const app = appUnderTest();
+        await write(app, "/v1/kv/a", {});
+        const body = method === "PUT" ? { body: '{"value":2}' } : {};
+        const answer = await app.request("/v1/kv/a", { method, headers, ...body });
+        const said = `${method} ${JSON.stringify(headers)}`;
+        assertEquals(answer.status, status, said);
+        const found = await app.request("/v1/kv/a");
+        const isAsItWas = found.status === 200 && (await found.json()).value === 1;
+        assertEquals(isAsItWas, status === 412, said);
+      }
     }
-  }
-});
+  },
+);
 
 Deno.test("a key that is not there has none of the revisions of a list", async () => {
   const app = appUnderTest();

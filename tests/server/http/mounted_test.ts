@@ -303,18 +303,22 @@ Deno.test("a HEAD request leaves no watch behind", async () => {
   assertEquals(service.monitor.streamedWatches, 0);
 });
 
-needs("chromium").test("the pages of a mounted app ask for nothing outside of it", async () => {
-  await using site = await mounted("Hono 5");
-  await using page = await BrowserPage.open(`${site.url}/`);
-  await page.shows("main", /^Healthy/);
-  await page.click("Keys");
-  await site.kv.put("greeting", 1);
-  await page.shows("#folder", /greeting/);
-  await page.click("Playground");
-  await page.shows("nav [aria-current=true]", /Lessons/);
-  await page.goto(`${site.url}/`);
-  await page.click("API");
-  await page.click("OpenAPI document");
-  await page.shows("body", /"openapi"/);
-  assertEquals(site.log.filter((line) => !/ \/caf|favicon/.test(line)), []);
-});
+Deno.test(
+  "[system] the pages of a mounted app ask for nothing outside of it",
+  needs("chromium"),
+  async () => {
+    await using site = await mounted("Hono 5");
+    await using page = await BrowserPage.open(`${site.url}/`);
+    await page.shows("main", /^Healthy/);
+    await page.click("Keys");
+    await site.kv.put("greeting", 1);
+    await page.shows("#folder", /greeting/);
+    await page.click("Playground");
+    await page.shows("nav [aria-current=true]", /Lessons/);
+    await page.goto(`${site.url}/`);
+    await page.click("API");
+    await page.click("OpenAPI document");
+    await page.shows("body", /"openapi"/);
+    assertEquals(site.log.filter((line) => !/ \/caf|favicon/.test(line)), []);
+  },
+);

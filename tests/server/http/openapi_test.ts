@@ -28,7 +28,7 @@ const NOT_DOCUMENTED = ["/openapi.json", "/reference", "/*"];
 /** Pages, and the single health checks, which belong to etcd's API. */
 const OF_OTHERS = /^\/(ui\/|playground|(livez|readyz)\/)/;
 
-heavy.test("the document is valid OpenAPI 3.1", () => {
+Deno.test("the document is valid OpenAPI 3.1", heavy, () => {
   const validate = "({ Validator }, document) => new Validator().validate(document)";
   assertEquals(callLargePackage("@seriousme/openapi-schema-validator@2.11.0", validate, DOCUMENT), {
     valid: true,

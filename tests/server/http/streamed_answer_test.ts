@@ -47,7 +47,7 @@ const listen = (handle: HttpHandler): Listener =>
   });
 const urlOf = ({ port }: Listener) => `http://127.0.0.1:${port}/`;
 
-heavy.test(`a streamed answer arrives whole`, async () => {
+Deno.test(`a streamed answer arrives whole`, heavy, async () => {
   const listener = listen(() => ok(new Pieces(300).body));
   const bytes = await (await fetch(urlOf(listener))).bytes();
   await listener.close();

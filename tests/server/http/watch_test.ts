@@ -80,7 +80,7 @@ Deno.test("a watch from a past revision tells the past first, and goes on with t
   await cancel();
 });
 
-heavy.test("a watch that is not read costs nothing and misses nothing", async () => {
+Deno.test("a watch that is not read costs nothing and misses nothing", heavy, async () => {
   const app = appUnderTest();
   const { history } = app.service.events;
   const look = history.events.bind(history);

@@ -77,7 +77,7 @@ const nearlyJson = fc.oneof(
   fc.string({ unit: fc.constantFrom(...'{}[]:,"\\ \n01-+.eEtrufalsn') }),
 );
 
-heavy.test("what is JSON, and what is not, is what the platform says", () => {
+Deno.test("what is JSON, and what is not, is what the platform says", heavy, () => {
   fc.assert(
     fc.property(nearlyJson, (text) => {
       const isJson = isRead(() => JSON.parse(text));
@@ -149,7 +149,7 @@ Deno.test("nesting is read to the limit, outside of strings alone", () => {
   }
 });
 
-heavy.test("of a request no more parts are made than any may have, values aside", () => {
+Deno.test("of a request no more parts are made than any may have, values aside", heavy, () => {
   const ones = (count: number) => `[${"1,".repeat(count - 1)}1]`;
   const whole = `{"value":${ones(100_000)},"x":${ones(REQUEST_PARTS_MAX - 2)}}`;
   const cut = `{"id":7,"x":${ones(1_000_000)},"y":{"z":[{}]}}`;
@@ -189,29 +189,33 @@ const HEAVY = {
   ],
 } as const;
 
-heavy.test("a body of the largest size, whatever is in it, is read by as many slices as it has room for", async () => {
-  for (const [name, [operations, status, code]] of Object.entries(HEAVY)) {
-    const body = `{"success":[${operations}]}`;
-    // Every call counts what lies between two of them, too.
-    let place = 0;
-    let longest = 0;
-    const see = (_: unknown, end: number) => {
-      longest = Math.max(longest, end - place);
-      place = end;
-    };
-    const nothing = () => {};
-    const sink = { onOpen: see, onClose: nothing, onPart: see, onName: see, onString: see };
-    const reader = new JsonReader(body, { ...sink, onNumber: see, onLiteral: nothing });
-    let slices = 1;
-    while (!reader.read(SLICE_UNITS)) slices++;
-    assert(longest <= SLICE_UNITS, `${name}: ${longest}`);
-    assertEquals(slices, Math.ceil(body.length / SLICE_UNITS), name);
-    const { request } = appUnderTest();
-    const answer = await request("/v1/txn", { method: "POST", body });
-    if (status === 200) assertEquals(answer.status, 200, name);
-    else await assertFailure(answer, status, code);
-  }
-});
+Deno.test(
+  "a body of the largest size, whatever is in it, is read by as many slices as it has room for",
+  heavy,
+  async () => {
+    for (const [name, [operations, status, code]] of Object.entries(HEAVY)) {
+      const body = `{"success":[${operations}]}`;
+      // Every call counts what lies between two of them, too.
+      let place = 0;
+      let longest = 0;
+      const see = (_: unknown, end: number) => {
+        longest = Math.max(longest, end - place);
+        place = end;
+      };
+      const nothing = () => {};
+      const sink = { onOpen: see, onClose: nothing, onPart: see, onName: see, onString: see };
+      const reader = new JsonReader(body, { ...sink, onNumber: see, onLiteral: nothing });
+      let slices = 1;
+      while (!reader.read(SLICE_UNITS)) slices++;
+      assert(longest <= SLICE_UNITS, `${name}: ${longest}`);
+      assertEquals(slices, Math.ceil(body.length / SLICE_UNITS), name);
+      const { request } = appUnderTest();
+      const answer = await request("/v1/txn", { method: "POST", body });
+      if (status === 200) assertEquals(answer.status, 200, name);
+      else await assertFailure(answer, status, code);
+    }
+  },
+);
 
 /** Returns the depth of a text or the reason of its refusal, by its tokens or by the validator. */
 function verdictOf(text: string, { units, wantsText }: { units: number; wantsText: boolean }) {
@@ -242,23 +246,27 @@ function assertSameVerdict(text: string, units: number): void {
   assertEquals(verdictOf(text, { units, wantsText: true }), expected, text);
 }
 
-heavy.test("the validator accepts and refuses as the tokens do, and names the same place", () => {
-  const filler = fc.tuple(fc.constantFrom("a", "é", "😀", "\\n"), fc.nat(1_200))
-    .map(([unit, count]) => `"${unit.repeat(count)}"`);
-  const units = fc.constantFrom(1, 7, 300, SLICE_UNITS);
-  fc.assert(
-    fc.property(filler, fc.oneof(someJson, nearlyJson), units, (first, text, units) => {
-      assertSameVerdict(`[${first},${text}]`, units);
-      assertSameVerdict(`{${first}:${text}}`, units);
-    }),
-    { numRuns: 500 },
-  );
-  for (const depth of [BODY_DEPTH_MAX, BODY_DEPTH_MAX + 1]) {
-    assertSameVerdict("[".repeat(depth) + "]".repeat(depth), 7);
-  }
-});
+Deno.test(
+  "the validator accepts and refuses as the tokens do, and names the same place",
+  heavy,
+  () => {
+    const filler = fc.tuple(fc.constantFrom("a", "é", "😀", "\\n"), fc.nat(1_200))
+      .map(([unit, count]) => `"${unit.repeat(count)}"`);
+    const units = fc.constantFrom(1, 7, 300, SLICE_UNITS);
+    fc.assert(
+      fc.property(filler, fc.oneof(someJson, nearlyJson), units, (first, text, units) => {
+        assertSameVerdict(`[${first},${text}]`, units);
+        assertSameVerdict(`{${first}:${text}}`, units);
+      }),
+      { numRuns: 500 },
+    );
+    for (const depth of [BODY_DEPTH_MAX, BODY_DEPTH_MAX + 1]) {
+      assertSameVerdict("[".repeat(depth) + "]".repeat(depth), 7);
+    }
+  },
+);
 
-heavy.test("the validator agrees with the tokens on every character in every state", () => {
+Deno.test("the validator agrees with the tokens on every character in every state", heavy, () => {
   const values = ['"\\u00e9\\n"', "-10.25e+10", "0.5E1", "-0", "true", "false", "null", "[]", "{}"];
   const characters = [...Array.from({ length: 129 }, (_, code) => String.fromCharCode(code)), "😀"];
   for (const text of values.flatMap((value) => [`[${value},1]`, `{"\\t":${value},"":1}`])) {

@@ -25,8 +25,9 @@ console.log((await kv.watch([["user"]]).getReader().read()).value[0].value.name)
 await kv.enqueue(1).catch((error) => console.log(error.message));
 process.exit();`;
 
-needs("node").test(
-  "over TLS and with a token, Node reads what Deno wrote, in each version of the protocol",
+Deno.test(
+  "[system] over TLS and with a token, Node reads what Deno wrote, in each version of the protocol",
+  needs("node"),
   async () => {
     await using site = new InProcessCluster();
     const node = await site.start({ ...site.tls, ...site.closed });
@@ -76,28 +77,32 @@ await kv.set(["node"], [Buffer.of(1), Int16Array.of(-2), new Error("No", { cause
 console.log((await kv.get(["node"])).value[0]);
 process.exit();`;
 
-needs("node").test("Deno and Node read each other's dates, buffers and errors", async () => {
-  await using site = new InProcessCluster();
-  const { url } = await site.start({ data: ":memory:" });
-  using kv = await openRemote(url);
-  await kv.set(["deno"], [new Date(0), undefined, Uint8Array.of(1)]);
-  installLargePackage(DENO_KV_PACKAGE, site.files.path);
-  const args = ["--input-type=module", "--eval", EXCHANGE_IN_NODE, url];
-  await using node = new Program("node", args, { cwd: site.files.path });
-  await node.ended;
-  assertEquals(
-    node.stdout,
-    "[ 1970-01-01T00:00:00.000Z, undefined, Uint8Array(1) [ 1 ] ]\n<Buffer 01>\n",
-    node.stderr,
-  );
-  const watch = kv.watch<[unknown[]]>([["node"]]).getReader();
-  for (const { value } of [await kv.get<unknown[]>(["node"]), (await watch.read()).value![0]]) {
-    const [bytes, numbers, error] = value!;
-    assertEquals([bytes, numbers, (error as Error).cause], [
-      Uint8Array.of(1),
-      Int16Array.of(-2),
-      3,
-    ]);
-  }
-  await watch.cancel();
-});
+Deno.test(
+  "[system] Deno and Node read each other's dates, buffers and errors",
+  needs("node"),
+  async () => {
+    await using site = new InProcessCluster();
+    const { url } = await site.start({ data: ":memory:" });
+    using kv = await openRemote(url);
+    await kv.set(["deno"], [new Date(0), undefined, Uint8Array.of(1)]);
+    installLargePackage(DENO_KV_PACKAGE, site.files.path);
+    const args = ["--input-type=module", "--eval", EXCHANGE_IN_NODE, url];
+    await using node = new Program("node", args, { cwd: site.files.path });
+    await node.ended;
+    assertEquals(
+      node.stdout,
+      "[ 1970-01-01T00:00:00.000Z, undefined, Uint8Array(1) [ 1 ] ]\n<Buffer 01>\n",
+      node.stderr,
+    );
+    const watch = kv.watch<[unknown[]]>([["node"]]).getReader();
+    for (const { value } of [await kv.get<unknown[]>(["node"]), (await watch.read()).value![0]]) {
+      const [bytes, numbers, error] = value!;
+      assertEquals([bytes, numbers, (error as Error).cause], [
+        Uint8Array.of(1),
+        Int16Array.of(-2),
+        3,
+      ]);
+    }
+    await watch.cancel();
+  },
+);

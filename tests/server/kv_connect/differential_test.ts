@@ -6,7 +6,7 @@ import { compareDatabases } from "./differential.ts";
 import { openRemote } from "../../support/harness/protocols/open_deno_kv.ts";
 import { heavy } from "../../support/heavy.ts";
 
-heavy.test("random operations get the answers of Deno's local database", async () => {
+Deno.test("random operations get the answers of Deno's local database", heavy, async () => {
   await using site = new InProcessCluster();
   const { url } = await site.start({ data: ":memory:" });
   for (let seed = 1; seed <= 4; seed++) {

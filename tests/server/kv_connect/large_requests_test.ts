@@ -35,7 +35,7 @@ function finish<Result>(steps: Steps<Result>): { result: Result; count: number }
 
 const DELETION = { key: "\x14".repeat(2_048), mutationType: MUTATION_TYPE.delete };
 
-heavy.test("JSON and V8's format convert into each other, wherever a step ends", () => {
+Deno.test("JSON and V8's format convert into each other, wherever a step ends", heavy, () => {
   fc.assert(fc.property(fc.json({ stringUnit: "binary" }), fc.nat(60), (json, shift) => {
     const text = `["${
       "a".repeat(STEP_BYTES - shift)
@@ -46,7 +46,7 @@ heavy.test("JSON and V8's format convert into each other, wherever a step ends",
   }));
 });
 
-heavy.test("a value of many parts takes many steps, in both directions", () => {
+Deno.test("a value of many parts takes many steps, in both directions", heavy, () => {
   const value = [[Array.from({ length: 30_000 }, () => [])]];
   const [json, v8] = [JSON.stringify(value), serialize(value)];
   assert(finish(readableOfV8(v8)).count >= v8.length / STEP_BYTES - 2);

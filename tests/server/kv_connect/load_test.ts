@@ -12,7 +12,7 @@ import { heavy } from "../../support/heavy.ts";
 
 const LARGE = new Uint8Array(60_000);
 
-heavy.test("watches that nobody reads leave room for writes and lists", async () => {
+Deno.test("watches that nobody reads leave room for writes and lists", heavy, async () => {
   await using site = new InProcessCluster();
   using kv = await openRemote((await site.start({ data: ":memory:" })).url);
   const readers = Array.from({ length: 4 }, () => kv.watch([["large"]]).getReader());

@@ -11,8 +11,11 @@ import { ManualClock } from "../../support/host.ts";
 import { slow } from "../../support/needs.ts";
 import { heavy } from "../../support/heavy.ts";
 
-slow.test("transfers and counters count once while leaders are killed and stopped", () =>
-  failOver({ rounds: 1 }));
+Deno.test(
+  "[system] transfers and counters count once while leaders are killed and stopped",
+  slow,
+  () => failOver({ rounds: 1 }),
+);
 
 /** Passes connections on to a port, and breaks one in place of passing a response on when `breaks` says so. */
 async function relay(
@@ -34,27 +37,32 @@ async function relay(
 }
 
 for (const way of ["node", "proxy"]) {
-  heavy.test(`a sum or a checked write whose response from a ${way} is lost fails, and a plain set repeats`, async () => {
-    await using site = new InProcessCluster();
-    const node = await site.start({ data: ":memory:" });
-    const store = site.connect(node);
-    await using proxy = way === "proxy" ? await startProxy([node.url]) : null;
-    const versionOf = async (name: string) => (await store.get(`deno/default/'${name}'`))?.version;
-    const unbroken = ["sum", "checked", "plain"];
-    using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-    void relay(
-      listener,
-      Number(new URL((proxy ?? node).url).port),
-      async () => await versionOf(`${unbroken[0]}`) === 1 && unbroken.shift() !== undefined,
-    );
-    using kv = await openRemote(`http://127.0.0.1:${listener.addr.port}`);
-    await assertRejects(() => kv.atomic().sum(["sum"], 1n).commit());
-    await assertRejects(() =>
-      kv.atomic().check({ key: ["checked"], versionstamp: null }).set(["checked"], 1).commit()
-    );
-    await kv.set(["plain"], 1);
-    assertEquals(await Promise.all(["sum", "checked", "plain"].map(versionOf)), [1, 1, 2]);
-  });
+  Deno.test(
+    `a sum or a checked write whose response from a ${way} is lost fails, and a plain set repeats`,
+    heavy,
+    async () => {
+      await using site = new InProcessCluster();
+      const node = await site.start({ data: ":memory:" });
+      const store = site.connect(node);
+      await using proxy = way === "proxy" ? await startProxy([node.url]) : null;
+      const versionOf = async (name: string) =>
+        (await store.get(`deno/default/'${name}'`))?.version;
+      const unbroken = ["sum", "checked", "plain"];
+      using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+      void relay(
+        listener,
+        Number(new URL((proxy ?? node).url).port),
+        async () => await versionOf(`${unbroken[0]}`) === 1 && unbroken.shift() !== undefined,
+      );
+      using kv = await openRemote(`http://127.0.0.1:${listener.addr.port}`);
+      await assertRejects(() => kv.atomic().sum(["sum"], 1n).commit());
+      await assertRejects(() =>
+        kv.atomic().check({ key: ["checked"], versionstamp: null }).set(["checked"], 1).commit()
+      );
+      await kv.set(["plain"], 1);
+      assertEquals(await Promise.all(["sum", "checked", "plain"].map(versionOf)), [1, 1, 2]);
+    },
+  );
 }
 
 Deno.test("a write that is refused after the head of its response fails, too", async () => {
@@ -79,7 +87,7 @@ Deno.test("a write that is refused after the head of its response fails, too", a
   );
 });
 
-heavy.test("a node whose session the store has dropped opens another", async () => {
+Deno.test("a node whose session the store has dropped opens another", heavy, async () => {
   await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:" });
   using kv = await openRemote(node.url);

@@ -127,29 +127,33 @@ Deno.test("a key ends with the versionstamp of its write, and expires", async ()
   assertEquals(await all(kv), [[["log", versionstamp], 1]]);
 });
 
-heavy.test("a thousand watches of ten keys share one connection, and see the writes of both interfaces", async () => {
-  await using site = new InProcessCluster();
-  const { node, store, database } = await open(site);
-  using kv = database;
-  const readers = Array.from(
-    { length: 1_000 },
-    (_, watch) =>
-      kv.watch([["a"], ["b"], ...Array.from({ length: 8 }, (_, at) => [watch, at])]).getReader(),
-  );
-  const next = async () =>
-    new Set(
-      (await Promise.all(readers.map((reader) => reader.read()))).map(({ value }) =>
-        `${value![0]!.value} ${value![1]!.value}`
-      ),
+Deno.test(
+  "a thousand watches of ten keys share one connection, and see the writes of both interfaces",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const { node, store, database } = await open(site);
+    using kv = database;
+    const readers = Array.from(
+      { length: 1_000 },
+      (_, watch) =>
+        kv.watch([["a"], ["b"], ...Array.from({ length: 8 }, (_, at) => [watch, at])]).getReader(),
     );
-  assertEquals(await next(), new Set(["null null"]));
-  await kv.atomic().set(["a"], 1).set(["b"], 2).commit();
-  assertEquals(await next(), new Set(["1 2"]));
-  await store.delete("deno/app/'a'");
-  assertEquals(await next(), new Set(["null 2"]));
-  const watches = async () =>
-    /^\w*watche\w* (\d+)$/m.exec(await (await fetch(`${node.url}/metrics`)).text())?.[1];
-  assertEquals(await watches(), "1000");
-  await Promise.all(readers.map((reader) => reader.cancel()));
-  await until("the node to forget the watches", async () => await watches() === "0");
-});
+    const next = async () =>
+      new Set(
+        (await Promise.all(readers.map((reader) => reader.read()))).map(({ value }) =>
+          `${value![0]!.value} ${value![1]!.value}`
+        ),
+      );
+    assertEquals(await next(), new Set(["null null"]));
+    await kv.atomic().set(["a"], 1).set(["b"], 2).commit();
+    assertEquals(await next(), new Set(["1 2"]));
+    await store.delete("deno/app/'a'");
+    assertEquals(await next(), new Set(["null 2"]));
+    const watches = async () =>
+      /^\w*watche\w* (\d+)$/m.exec(await (await fetch(`${node.url}/metrics`)).text())?.[1];
+    assertEquals(await watches(), "1000");
+    await Promise.all(readers.map((reader) => reader.cancel()));
+    await until("the node to forget the watches", async () => await watches() === "0");
+  },
+);

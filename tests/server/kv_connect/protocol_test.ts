@@ -107,34 +107,38 @@ Deno.test("a bad request gets 400 with its reason, and changes nothing", async (
   }
 });
 
-heavy.test("no damaged request causes an unexpected error, or stores what cannot be read", async () => {
-  await using site = new InProcessCluster();
-  const node = await site.start({ data: ":memory:" });
-  const value = { encoding: 1, data: serialize({ a: [1, 2.5, "é☃", null], 7: { b: true } }) };
-  const bigint = serialize(2n ** 70n);
-  const sum = {
-    key: "\x15\x05",
-    mutationType: MUTATION_TYPE.sum,
-    value: { encoding: 1, data: bigint },
-    sumMax: bigint,
-    sumClamp: true,
-  };
-  const calls = fc.constantFrom(mutate({ value }), mutate(sum), read({ ...ALL, start: SET.key }));
-  const statuses = new Set<number>();
-  for (
-    const [[path, body], at, byte] of fc.sample(fc.tuple(calls, fc.nat(), fc.nat(255)), {
-      seed: 1,
-      numRuns: 1_000,
-    })
-  ) {
-    statuses.add(
-      (await post(node, [path, (body as Uint8Array).with(at % body.length, byte)])).status,
-    );
-    assert((await post(node, read({ start: SET.key, end: "\xff", limit: 1 }))).ok);
-  }
-  assertEquals(statuses, new Set([200, 400]));
-  assertEquals(site.events.filter(({ kind }) => kind === "internal_error"), []);
-});
+Deno.test(
+  "no damaged request causes an unexpected error, or stores what cannot be read",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const node = await site.start({ data: ":memory:" });
+    const value = { encoding: 1, data: serialize({ a: [1, 2.5, "é☃", null], 7: { b: true } }) };
+    const bigint = serialize(2n ** 70n);
+    const sum = {
+      key: "\x15\x05",
+      mutationType: MUTATION_TYPE.sum,
+      value: { encoding: 1, data: bigint },
+      sumMax: bigint,
+      sumClamp: true,
+    };
+    const calls = fc.constantFrom(mutate({ value }), mutate(sum), read({ ...ALL, start: SET.key }));
+    const statuses = new Set<number>();
+    for (
+      const [[path, body], at, byte] of fc.sample(fc.tuple(calls, fc.nat(), fc.nat(255)), {
+        seed: 1,
+        numRuns: 1_000,
+      })
+    ) {
+      statuses.add(
+        (await post(node, [path, (body as Uint8Array).with(at % body.length, byte)])).status,
+      );
+      assert((await post(node, read({ start: SET.key, end: "\xff", limit: 1 }))).ok);
+    }
+    assertEquals(statuses, new Set([200, 400]));
+    assertEquals(site.events.filter(({ kind }) => kind === "internal_error"), []);
+  },
+);
 
 Deno.test("a write names the checks that fail", async () => {
   await using site = new InProcessCluster();

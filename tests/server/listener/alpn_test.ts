@@ -45,30 +45,41 @@ Deno.test("a WebSocket of Deno opens beside its fetch over HTTP/2", async () => 
   assertEquals((await kv.get("a"))?.value, "text");
 });
 
-needs("curl").test("curl writes, reads and is refused over TLS, in either protocol", async () => {
-  await using site = new InProcessCluster();
-  const { url } = await site.start({ ...site.tls, ...IN_MEMORY });
-  const value = "v".repeat(1_000_000);
-  const fitting = site.files.write("fitting", JSON.stringify({ value }));
-  const tooLarge = site.files.write("large", JSON.stringify({ value: value.repeat(4) }));
-  for (const protocol of ["--http2", "--http1.1"]) {
-    const key = [protocol, "--cacert", site.path("ca.crt"), `${url}/v1/kv/${protocol}`];
-    assertEquals((await curl([...key, "--upload-file", fitting])).status, 200);
-    assert((await curl(key)).body.includes(value));
-    assertStringIncludes((await curl([...key, "--upload-file", tooLarge])).body, "body_too_large");
-  }
-});
+Deno.test(
+  "[system] curl writes, reads and is refused over TLS, in either protocol",
+  needs("curl"),
+  async () => {
+    await using site = new InProcessCluster();
+    const { url } = await site.start({ ...site.tls, ...IN_MEMORY });
+    const value = "v".repeat(1_000_000);
+    const fitting = site.files.write("fitting", JSON.stringify({ value }));
+    const tooLarge = site.files.write("large", JSON.stringify({ value: value.repeat(4) }));
+    for (const protocol of ["--http2", "--http1.1"]) {
+      const key = [protocol, "--cacert", site.path("ca.crt"), `${url}/v1/kv/${protocol}`];
+      assertEquals((await curl([...key, "--upload-file", fitting])).status, 200);
+      assert((await curl(key)).body.includes(value));
+      assertStringIncludes(
+        (await curl([...key, "--upload-file", tooLarge])).body,
+        "body_too_large",
+      );
+    }
+  },
+);
 
-needs("chromium").test("the dashboard writes and follows changes over TLS", async () => {
-  await using site = new InProcessCluster();
-  const node = await site.start({ ...site.tls, ...IN_MEMORY });
-  const kv = site.connect(node, { tls: { ca: site.read("ca.crt") } });
-  await kv.put("greeting", 1);
-  await using page = await BrowserPage.open(node.url, { ignoreHTTPSErrors: true });
-  for (const name of ["Keys", "greeting", "Edit"]) await page.click(name);
-  await page.fill("Value", "2");
-  await page.click("Save");
-  await until("the write", async () => (await kv.get("greeting"))?.value === 2);
-  await kv.put("latecomer", 1);
-  await page.shows("body", /latecomer/);
-});
+Deno.test(
+  "[system] the dashboard writes and follows changes over TLS",
+  needs("chromium"),
+  async () => {
+    await using site = new InProcessCluster();
+    const node = await site.start({ ...site.tls, ...IN_MEMORY });
+    const kv = site.connect(node, { tls: { ca: site.read("ca.crt") } });
+    await kv.put("greeting", 1);
+    await using page = await BrowserPage.open(node.url, { ignoreHTTPSErrors: true });
+    for (const name of ["Keys", "greeting", "Edit"]) await page.click(name);
+    await page.fill("Value", "2");
+    await page.click("Save");
+    await until("the write", async () => (await kv.get("greeting"))?.value === 2);
+    await kv.put("latecomer", 1);
+    await page.shows("body", /latecomer/);
+  },
+);

@@ -7,7 +7,7 @@ import { someMessages } from "./http1_messages.ts";
 import { type Parsed, parsedOf, textOf } from "./http1_parsed.ts";
 import { heavy } from "../../support/heavy.ts";
 
-heavy.test("requests are the same, in whatever pieces they arrive", () => {
+Deno.test("requests are the same, in whatever pieces they arrive", heavy, () => {
   let accepted = 0;
   fc.assert(
     fc.property(someMessages, fc.array(fc.nat(400)), (text, places) => {
@@ -58,7 +58,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
 
 // tests/tools/linear_regexps_test.ts covers the work of the parser's regular expressions.
 for (const [name, pieces] of Object.entries(LONG)) {
-  heavy.test(`each byte is read and copied a bounded number of times: ${name}`, () => {
+  Deno.test(`each byte is read and copied a bounded number of times: ${name}`, heavy, () => {
     assert(workFor(pieces) > 0);
   });
 }

@@ -136,7 +136,7 @@ function comparable({ status, headers, body }: CurlAnswer, port: string) {
 
 const OF_CONNECTIONS = /^(?:date|connection|transfer-encoding)$/;
 
-needs("curl").test("a node answers over HTTP/2 as over HTTP/1.1", async () => {
+Deno.test("[system] a node answers over HTTP/2 as over HTTP/1.1", needs("curl"), async () => {
   const directory = await Deno.makeTempDir({ prefix: "raftkv_" });
   try {
     await Deno.writeFile(`${directory}/bytes`, new Uint8Array(1_000_000).map((_, at) => at * at));
@@ -169,8 +169,9 @@ const OPTIONS: ListenerOptions = {
 };
 
 for (const version of ["--http1.1", "--http2-prior-knowledge"]) {
-  needs("curl").test(
-    `a client gets each part of a stream at once, and may leave, with ${version}`,
+  Deno.test(
+    `[system] a client gets each part of a stream at once, and may leave, with ${version}`,
+    needs("curl"),
     async () => {
       const left = Promise.withResolvers<void>();
       const body = new ReadableStream<Uint8Array>({

@@ -59,158 +59,166 @@ async function withListener(
   assertEquals(internalErrors, []);
 }
 
-/** A rule that the listener keeps in front of a node's app. */
-function rule(name: string, run: (subject: Subject) => Promise<void>): void {
-  Deno.test(name, () => withListener(run));
-}
+Deno.test("requests come through whole, with method, key, headers and body", () =>
+  withListener(async ({ url, node }) => {
+    const opened = await (await fetch(`${url}/sessions`, { method: "POST" })).json();
+    const headers = { "Idempotency-Key": `${opened.session}/1` };
+    const init = { method: "PUT", body: '{"value":"é"}', headers };
+    const put = await fetch(`${url}/kv/a%2Fb?timeout=2s`, init);
+    assertEquals([put.status, put.headers.get("raftkv-node")], [200, "n1"]);
+    await put.body?.cancel();
+    const { command, timeoutMs } = node.proposals.at(-1)!;
+    assert(command.kind === "commit");
+    assertEquals(command.once, { session: Number(opened.session), sequence: 1 });
+    assertEquals(timeoutMs, 2_000);
+    assertEquals((await (await fetch(`${url}/kv/a/b`)).json()).value, "é");
+    const answer = await fetch(`${url}/kv/a/b`, { method: "HEAD" });
+    assertEquals([answer.status, await answer.text()], [200, ""]);
+  }));
 
-rule("requests come through whole, with method, key, headers and body", async ({ url, node }) => {
-  const opened = await (await fetch(`${url}/sessions`, { method: "POST" })).json();
-  const headers = { "Idempotency-Key": `${opened.session}/1` };
-  const init = { method: "PUT", body: '{"value":"é"}', headers };
-  const put = await fetch(`${url}/kv/a%2Fb?timeout=2s`, init);
-  assertEquals([put.status, put.headers.get("raftkv-node")], [200, "n1"]);
-  await put.body?.cancel();
-  const { command, timeoutMs } = node.proposals.at(-1)!;
-  assert(command.kind === "commit");
-  assertEquals(command.once, { session: Number(opened.session), sequence: 1 });
-  assertEquals(timeoutMs, 2_000);
-  assertEquals((await (await fetch(`${url}/kv/a/b`)).json()).value, "é");
-  const answer = await fetch(`${url}/kv/a/b`, { method: "HEAD" });
-  assertEquals([answer.status, await answer.text()], [200, ""]);
-});
-
-rule(
+Deno.test(
   "a key is never taken for another, whatever the target looks like",
-  async ({ listener, node }) => {
-    const put = async (target: string, headers: readonly string[] = []) => {
-      const body = '{"value":1}';
-      const request = head(`PUT ${target}`, [`Content-Length: ${body.length}`, ...headers]) + body;
-      return (await rawExchange(listener.port, request)).status;
-    };
-    const refused = [
-      "/kv/.",
-      "/kv/..",
-      "/kv/a/../b",
-      "/kv/a/./b",
-      "/kv/a/..",
-      "/kv/%2e%2e/b",
-      "/kv/a/%2E",
-      "/kv/.%2e/x",
-      "/kv/a#b",
-      "/kv/a\\b",
-      "/kv/a\xc3\xa9",
-      "/kv/",
-    ];
-    for (const target of refused) assertEquals(await put(target), 400, target);
-    for (const target of ["/", "/x/../kv/a", "/%6bv/a", "//kv/a", "http://host/x/../kv/a"]) {
-      assertEquals(await put(target), 404, target);
-    }
-    assertEquals(node.proposals, []);
-    for (const target of ["/kv/a", "http://elsewhere.test:1/kv/a", "http://x/kv/a?timeout=1s"]) {
-      assertEquals(await put(target), 200, target);
-    }
-    const keys = node.proposals.map(({ command }) =>
-      command.kind === "commit" ? keyIn(command) : ""
-    );
-    assertEquals(keys, ["a", "a", "a"]);
-  },
+  () =>
+    withListener(async ({ listener, node }) => {
+      const put = async (target: string, headers: readonly string[] = []) => {
+        const body = '{"value":1}';
+        const request = head(`PUT ${target}`, [`Content-Length: ${body.length}`, ...headers]) +
+          body;
+        return (await rawExchange(listener.port, request)).status;
+      };
+      const refused = [
+        "/kv/.",
+        "/kv/..",
+        "/kv/a/../b",
+        "/kv/a/./b",
+        "/kv/a/..",
+        "/kv/%2e%2e/b",
+        "/kv/a/%2E",
+        "/kv/.%2e/x",
+        "/kv/a#b",
+        "/kv/a\\b",
+        "/kv/a\xc3\xa9",
+        "/kv/",
+      ];
+      for (const target of refused) assertEquals(await put(target), 400, target);
+      for (const target of ["/", "/x/../kv/a", "/%6bv/a", "//kv/a", "http://host/x/../kv/a"]) {
+        assertEquals(await put(target), 404, target);
+      }
+      assertEquals(node.proposals, []);
+      for (const target of ["/kv/a", "http://elsewhere.test:1/kv/a", "http://x/kv/a?timeout=1s"]) {
+        assertEquals(await put(target), 200, target);
+      }
+      const keys = node.proposals.map(({ command }) =>
+        command.kind === "commit" ? keyIn(command) : ""
+      );
+      assertEquals(keys, ["a", "a", "a"]);
+    }),
 );
 
-rule("the Host header has no say in what is asked for", async ({ listener }) => {
-  for (const host of ["a/kv?prefix=", "a/kv/k?", "a/health?x=", "a?", "a#", "a\\b", "a b", "u@a"]) {
-    const { status } = await rawExchange(listener.port, head("GET /kv/none", [`Host: ${host}`]));
-    assert(status === 400 || status === 404, `${host}: ${status}`);
-  }
-  for (const host of ["localhost:8001", "[::1]:8001", "node-1.example_x.test", ""]) {
-    const { status } = await rawExchange(listener.port, head("GET /health", [`Host: ${host}`]));
-    assertEquals(status, 200, host);
-  }
-});
+Deno.test("the Host header has no say in what is asked for", () =>
+  withListener(async ({ listener }) => {
+    for (
+      const host of ["a/kv?prefix=", "a/kv/k?", "a/health?x=", "a?", "a#", "a\\b", "a b", "u@a"]
+    ) {
+      const { status } = await rawExchange(listener.port, head("GET /kv/none", [`Host: ${host}`]));
+      assert(status === 400 || status === 404, `${host}: ${status}`);
+    }
+    for (const host of ["localhost:8001", "[::1]:8001", "node-1.example_x.test", ""]) {
+      const { status } = await rawExchange(listener.port, head("GET /health", [`Host: ${host}`]));
+      assertEquals(status, 200, host);
+    }
+  }));
 
-rule("methods that exist nowhere get an answer", async ({ listener }) => {
-  for (const method of ["TRACE", "PATCH", "PROPFIND"]) {
-    assertEquals((await rawExchange(listener.port, head(`${method} /kv/a`))).status, 405, method);
-  }
-  assertEquals((await rawExchange(listener.port, head("OPTIONS *"))).status, 204);
-  assertEquals((await rawExchange(listener.port, "rubbish\r\n\r\n")).status, 400);
-});
+Deno.test("methods that exist nowhere get an answer", () =>
+  withListener(async ({ listener }) => {
+    for (const method of ["TRACE", "PATCH", "PROPFIND"]) {
+      assertEquals((await rawExchange(listener.port, head(`${method} /kv/a`))).status, 405, method);
+    }
+    assertEquals((await rawExchange(listener.port, head("OPTIONS *"))).status, 204);
+    assertEquals((await rawExchange(listener.port, "rubbish\r\n\r\n")).status, 400);
+  }));
 
-rule("a body over the limit gets 413, announced or not", async ({ listener, url, node }) => {
-  const body = new Uint8Array(LIMITS.requestBytesMax + 1).fill(0x20);
-  const answer = await fetch(`${url}/kv/k`, { method: "PUT", body });
-  assertEquals([answer.status, (await answer.json()).error.code], [413, "body_too_large"]);
-  const streamed = await fetch(`${url}/kv/k`, { method: "PUT", body: new Blob([body]).stream() });
-  assertEquals([streamed.status, (await streamed.json()).error.code], [413, "body_too_large"]);
-  // What was announced never comes: the answer must not wait for it.
-  using connection = await rawConnect(listener.port);
-  const announced = head("PUT /kv/k", ["Content-Length: 1000000000000"]) + "{";
-  await writeAll(connection, new TextEncoder().encode(announced));
-  const buffer = new Uint8Array(64);
-  await connection.read(buffer);
-  assertEquals(new TextDecoder().decode(buffer).slice(0, 12), "HTTP/1.1 413");
-  assertEquals(node.proposals, []);
-});
-
-rule("a body of another length than announced proposes nothing", async ({ listener, node }) => {
-  const short = await rawConnect(listener.port);
-  const bytes = new TextEncoder().encode(head("PUT /kv/k", ["Content-Length: 50"]) + '{"value":1}');
-  await writeAll(short, bytes);
-  await short.closeWrite();
-  await readAnswer(short);
-  const long = head("PUT /kv/k", ["Content-Length: 5"]) + '{"value":1}';
-  assertEquals((await rawExchange(listener.port, long)).status, 400);
-  assertEquals(node.proposals, []);
-});
-
-rule("a peer's socket is handed over and carries frames both ways", async ({ url, peers }) => {
-  const socket = new WebSocket(url.replace("http", "ws") + PEER_PATH);
-  socket.binaryType = "arraybuffer";
-  await new Promise((resolve) => socket.onopen = resolve);
-  const [peer] = peers;
-  assert(peer !== undefined);
-  const received = new Promise<Uint8Array>((resolve) => {
-    peer.listen({ onOpen: () => {}, onMessage: resolve, onClose: () => {} });
-  });
-  socket.send(Uint8Array.of(1, 2, 3));
-  assertEquals(await received, Uint8Array.of(1, 2, 3));
-  const answered = new Promise<MessageEvent>((resolve) => socket.onmessage = resolve);
-  peer.send(Uint8Array.of(4, 5));
-  assertEquals(new Uint8Array((await answered).data), Uint8Array.of(4, 5));
-  const closed = new Promise((resolve) => socket.onclose = resolve);
-  const gone = new Promise<string>((resolve) => {
-    peer.listen({ onOpen: () => {}, onMessage: () => {}, onClose: resolve });
-  });
-  peer.close();
-  await Promise.all([closed, gone]);
-});
-
-rule("sockets elsewhere, and those of web pages, are refused", async ({ listener, peers }) => {
-  const upgrade = [
-    "Upgrade: websocket",
-    "Connection: Upgrade",
-    "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==",
-    "Sec-WebSocket-Version: 13",
-  ];
-  const statusOf = async (path: string, headers: readonly string[] = []) => {
-    const request = [`GET ${path} HTTP/1.1`, "Host: x", ...upgrade, ...headers, "", ""].join(
-      "\r\n",
-    );
-    const connection = await rawConnect(listener.port);
-    await writeAll(connection, new TextEncoder().encode(request));
+Deno.test("a body over the limit gets 413, announced or not", () =>
+  withListener(async ({ listener, url, node }) => {
+    const body = new Uint8Array(LIMITS.requestBytesMax + 1).fill(0x20);
+    const answer = await fetch(`${url}/kv/k`, { method: "PUT", body });
+    assertEquals([answer.status, (await answer.json()).error.code], [413, "body_too_large"]);
+    const streamed = await fetch(`${url}/kv/k`, { method: "PUT", body: new Blob([body]).stream() });
+    assertEquals([streamed.status, (await streamed.json()).error.code], [413, "body_too_large"]);
+    // What was announced never comes: the answer must not wait for it.
+    using connection = await rawConnect(listener.port);
+    const announced = head("PUT /kv/k", ["Content-Length: 1000000000000"]) + "{";
+    await writeAll(connection, new TextEncoder().encode(announced));
     const buffer = new Uint8Array(64);
-    const size = await connection.read(buffer) ?? 0;
-    connection.close();
-    return new TextDecoder().decode(buffer.subarray(0, size)).slice(9, 12);
-  };
-  for (const path of ["/", "/kv/k", `/kv${PEER_PATH}`, `${PEER_PATH}/`]) {
-    assertEquals(await statusOf(path), "404", path);
-  }
-  for (const origin of ["http://evil.test", "null", "http://localhost:8001"]) {
-    assertEquals(await statusOf(PEER_PATH, [`Origin: ${origin}`]), "403", origin);
-  }
-  assertEquals(peers, []);
-});
+    await connection.read(buffer);
+    assertEquals(new TextDecoder().decode(buffer).slice(0, 12), "HTTP/1.1 413");
+    assertEquals(node.proposals, []);
+  }));
+
+Deno.test("a body of another length than announced proposes nothing", () =>
+  withListener(async ({ listener, node }) => {
+    const short = await rawConnect(listener.port);
+    const bytes = new TextEncoder().encode(
+      head("PUT /kv/k", ["Content-Length: 50"]) + '{"value":1}',
+    );
+    await writeAll(short, bytes);
+    await short.closeWrite();
+    await readAnswer(short);
+    const long = head("PUT /kv/k", ["Content-Length: 5"]) + '{"value":1}';
+    assertEquals((await rawExchange(listener.port, long)).status, 400);
+    assertEquals(node.proposals, []);
+  }));
+
+Deno.test("a peer's socket is handed over and carries frames both ways", () =>
+  withListener(async ({ url, peers }) => {
+    const socket = new WebSocket(url.replace("http", "ws") + PEER_PATH);
+    socket.binaryType = "arraybuffer";
+    await new Promise((resolve) => socket.onopen = resolve);
+    const [peer] = peers;
+    assert(peer !== undefined);
+    const received = new Promise<Uint8Array>((resolve) => {
+      peer.listen({ onOpen: () => {}, onMessage: resolve, onClose: () => {} });
+    });
+    socket.send(Uint8Array.of(1, 2, 3));
+    assertEquals(await received, Uint8Array.of(1, 2, 3));
+    const answered = new Promise<MessageEvent>((resolve) => socket.onmessage = resolve);
+    peer.send(Uint8Array.of(4, 5));
+    assertEquals(new Uint8Array((await answered).data), Uint8Array.of(4, 5));
+    const closed = new Promise((resolve) => socket.onclose = resolve);
+    const gone = new Promise<string>((resolve) => {
+      peer.listen({ onOpen: () => {}, onMessage: () => {}, onClose: resolve });
+    });
+    peer.close();
+    await Promise.all([closed, gone]);
+  }));
+
+Deno.test("sockets elsewhere, and those of web pages, are refused", () =>
+  withListener(async ({ listener, peers }) => {
+    const upgrade = [
+      "Upgrade: websocket",
+      "Connection: Upgrade",
+      "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==",
+      "Sec-WebSocket-Version: 13",
+    ];
+    const statusOf = async (path: string, headers: readonly string[] = []) => {
+      const request = [`GET ${path} HTTP/1.1`, "Host: x", ...upgrade, ...headers, "", ""].join(
+        "\r\n",
+      );
+      const connection = await rawConnect(listener.port);
+      await writeAll(connection, new TextEncoder().encode(request));
+      const buffer = new Uint8Array(64);
+      const size = await connection.read(buffer) ?? 0;
+      connection.close();
+      return new TextDecoder().decode(buffer.subarray(0, size)).slice(9, 12);
+    };
+    for (const path of ["/", "/kv/k", `/kv${PEER_PATH}`, `${PEER_PATH}/`]) {
+      assertEquals(await statusOf(path), "404", path);
+    }
+    for (const origin of ["http://evil.test", "null", "http://localhost:8001"]) {
+      assertEquals(await statusOf(PEER_PATH, [`Origin: ${origin}`]), "403", origin);
+    }
+    assertEquals(peers, []);
+  }));
 
 Deno.test(`who asks on without reading is answered no further than it reads`, async () => {
   let answers = 0;
@@ -239,47 +247,50 @@ const LARGE_BYTES = 1_048_576;
 const PIPELINED = 60;
 const KERNEL_BYTES_MAX = 20_971_520;
 
-rule("an offer of another protocol is passed over", async ({ listener, url }) => {
-  await (await fetch(`${url}/kv/k`, { method: "PUT", body: '{"value":1}' })).body?.cancel();
-  const offer = ["Connection: Upgrade, HTTP2-Settings, close", "HTTP2-Settings: AAMAAABk"];
-  for (const upgrade of ["h2c", "h2c, TLS/1.0"]) {
-    const request = ["GET /kv/k HTTP/1.1", "Host: x", `Upgrade: ${upgrade}`, ...offer, "", ""];
-    const { status, text } = await rawExchange(listener.port, request.join("\r\n"));
-    assertEquals([status, text.includes('"value":1')], [200, true], upgrade);
-  }
-});
-
-rule("what is no handshake of a WebSocket is the client's mistake", async ({ listener, peers }) => {
-  const printed: unknown[] = [];
-  const { error } = console;
-  console.error = (...all) => void printed.push(all);
-  try {
-    const right = [
-      "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==",
-      "Sec-WebSocket-Version: 13",
-      "Connection: close, Upgrade",
-    ];
-    for (const wrong of ["", "Sec-WebSocket-Key: x", "Sec-WebSocket-Version: 99"]) {
-      const name = wrong === "" ? "Sec-WebSocket-Key" : wrong.split(":")[0]!;
-      const rest = right.filter((line) => !line.startsWith(name));
-      const lines = [`GET ${PEER_PATH} HTTP/1.1`, "Host: x", "Upgrade: websocket", ...rest];
-      const request = [...lines, ...wrong === "" ? [] : [wrong], "", ""].join("\r\n");
-      assertEquals((await rawExchange(listener.port, request)).status, 400, wrong);
+Deno.test("an offer of another protocol is passed over", () =>
+  withListener(async ({ listener, url }) => {
+    await (await fetch(`${url}/kv/k`, { method: "PUT", body: '{"value":1}' })).body?.cancel();
+    const offer = ["Connection: Upgrade, HTTP2-Settings, close", "HTTP2-Settings: AAMAAABk"];
+    for (const upgrade of ["h2c", "h2c, TLS/1.0"]) {
+      const request = ["GET /kv/k HTTP/1.1", "Host: x", `Upgrade: ${upgrade}`, ...offer, "", ""];
+      const { status, text } = await rawExchange(listener.port, request.join("\r\n"));
+      assertEquals([status, text.includes('"value":1')], [200, true], upgrade);
     }
-  } finally {
-    console.error = error;
-  }
-  assertEquals([peers, printed], [[], []]);
-});
+  }));
 
-rule("a taken port is named", ({ listener }) => {
-  const error = assertThrows(
-    () => listen({ ...OPTIONS, address: { host: "127.0.0.1", port: listener.port } }),
-    PortTakenError,
-  );
-  assertEquals(error.port, listener.port);
-  return Promise.resolve();
-});
+Deno.test("what is no handshake of a WebSocket is the client's mistake", () =>
+  withListener(async ({ listener, peers }) => {
+    const printed: unknown[] = [];
+    const { error } = console;
+    console.error = (...all) => void printed.push(all);
+    try {
+      const right = [
+        "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==",
+        "Sec-WebSocket-Version: 13",
+        "Connection: close, Upgrade",
+      ];
+      for (const wrong of ["", "Sec-WebSocket-Key: x", "Sec-WebSocket-Version: 99"]) {
+        const name = wrong === "" ? "Sec-WebSocket-Key" : wrong.split(":")[0]!;
+        const rest = right.filter((line) => !line.startsWith(name));
+        const lines = [`GET ${PEER_PATH} HTTP/1.1`, "Host: x", "Upgrade: websocket", ...rest];
+        const request = [...lines, ...wrong === "" ? [] : [wrong], "", ""].join("\r\n");
+        assertEquals((await rawExchange(listener.port, request)).status, 400, wrong);
+      }
+    } finally {
+      console.error = error;
+    }
+    assertEquals([peers, printed], [[], []]);
+  }));
+
+Deno.test("a taken port is named", () =>
+  withListener(({ listener }) => {
+    const error = assertThrows(
+      () => listen({ ...OPTIONS, address: { host: "127.0.0.1", port: listener.port } }),
+      PortTakenError,
+    );
+    assertEquals(error.port, listener.port);
+    return Promise.resolve();
+  }));
 
 const OPTIONS: ListenerOptions = {
   host: systemHost,

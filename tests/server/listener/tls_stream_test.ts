@@ -223,16 +223,20 @@ Deno.test("a socket that is handed over reads on after bytes that arrived during
   assertEquals(received, [1, 2, 3]);
 });
 
-heavy.test("a client that leaves before its handshake starts leaves nothing in memory", async () => {
-  await using site = new InProcessCluster();
-  const script = new URL("./abandoned_handshakes.ts", import.meta.url).href;
-  const args = [
-    "run",
-    "-A",
-    HEAP_MEASURING_FLAGS,
-    script,
-    site.path("n1.crt"),
-    site.path("n1.key"),
-  ];
-  assertEquals((await runOrThrow(Deno.execPath(), args)).trim(), "0");
-});
+Deno.test(
+  "a client that leaves before its handshake starts leaves nothing in memory",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const script = new URL("./abandoned_handshakes.ts", import.meta.url).href;
+    const args = [
+      "run",
+      "-A",
+      HEAP_MEASURING_FLAGS,
+      script,
+      site.path("n1.crt"),
+      site.path("n1.key"),
+    ];
+    assertEquals((await runOrThrow(Deno.execPath(), args)).trim(), "0");
+  },
+);

@@ -44,7 +44,7 @@ Deno.test("a clean stop keeps Map, Set, Date and bigint, and no command is appli
   assertEquals([calls, places.errors], [[1, 2, 3], []]);
 });
 
-heavy.test("a program that often stops keeps two snapshots and a short log", async () => {
+Deno.test("a program that often stops keeps two snapshots and a short log", heavy, async () => {
   await using places = new Places();
   const machine = defineStateMachine({
     initial: () => 0,
@@ -79,7 +79,7 @@ Deno.test("a state that would not come back is reported at once, and keeps its l
   assert((await group.query()).get(2) instanceof Seat);
 });
 
-heavy.test("a program without onEvent gets that report on the console", async () => {
+Deno.test("a program without onEvent gets that report on the console", heavy, async () => {
   const program = `
     import { defineStateMachine, RaftKV } from "@raftkv/embed";
     const apply = () => ({ state: { pattern: /a/ }, result: null });

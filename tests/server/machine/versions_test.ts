@@ -65,45 +65,53 @@ function removeSnapshots(places: Places): void {
   for (const name of places.filesOf("snapshot")) Deno.removeSync(`${places.root}/0/${name}`);
 }
 
-slow.test("a version begins with the last member, and a newcomer needs no dropped one", async () => {
-  await using places = new Places();
-  const open = async (at: number, versions: readonly number[]) =>
-    places.use(await RaftKV.openMachine(accountOf(versions), places.member(at)));
-  const groups = await Promise.all([0, 1, 2].map((at) => open(at, [1])));
-  const restart = async (at: number, versions: readonly number[]) => {
-    await groups[at]!.close();
-    return groups[at] = await open(at, versions);
-  };
-  for (const at of [0, 1]) assertEquals(await (await restart(at, [1, 2])).propose(1), 1);
-  const env = { RAFTKV_ENDPOINTS: places.urlOf(0), RAFTKV_TOKEN: SECRET };
-  const line = "version 1 of the state machine; version 2 waits for n3\n";
-  await until(line, async () => (await raftkv(["status"], { env })).stdout.includes(line));
-  await restart(2, [1, 2]);
-  await until("version 2", () => groups.every(({ version }) => version === 2));
-  assertEquals([await groups[0]!.propose(1), await groups[2]!.query()], [2, 96]);
+Deno.test(
+  "[system] a version begins with the last member, and a newcomer needs no dropped one",
+  slow,
+  async () => {
+    await using places = new Places();
+    const open = async (at: number, versions: readonly number[]) =>
+      places.use(await RaftKV.openMachine(accountOf(versions), places.member(at)));
+    const groups = await Promise.all([0, 1, 2].map((at) => open(at, [1])));
+    const restart = async (at: number, versions: readonly number[]) => {
+      await groups[at]!.close();
+      return groups[at] = await open(at, versions);
+    };
+    for (const at of [0, 1]) assertEquals(await (await restart(at, [1, 2])).propose(1), 1);
+    const env = { RAFTKV_ENDPOINTS: places.urlOf(0), RAFTKV_TOKEN: SECRET };
+    const line = "version 1 of the state machine; version 2 waits for n3\n";
+    await until(line, async () => (await raftkv(["status"], { env })).stdout.includes(line));
+    await restart(2, [1, 2]);
+    await until("version 2", () => groups.every(({ version }) => version === 2));
+    assertEquals([await groups[0]!.propose(1), await groups[2]!.query()], [2, 96]);
 
-  for (const at of [0, 1, 2]) await (await restart(at, [2])).query();
-  const join = (at: number, versions: readonly number[]) =>
-    RaftKV.openMachine(accountOf(versions), {
-      ...places.listening(at),
-      join: [places.urlOf(0)],
-    });
-  const outdated = places.use(await join(3, [1]));
-  await assertRejects(() => outdated.node.finished, MachineVersionError);
-  const query = () => outdated.query(undefined, { consistency: "stale" });
-  await assertRejects(query, ApiError, "The node has ended: The data has version 2");
-  assertEquals(await places.use(await join(3, [2])).query(), 96);
-});
+    for (const at of [0, 1, 2]) await (await restart(at, [2])).query();
+    const join = (at: number, versions: readonly number[]) =>
+      RaftKV.openMachine(accountOf(versions), {
+        ...places.listening(at),
+        join: [places.urlOf(0)],
+      });
+    const outdated = places.use(await join(3, [1]));
+    await assertRejects(() => outdated.node.finished, MachineVersionError);
+    const query = () => outdated.query(undefined, { consistency: "stale" });
+    await assertRejects(query, ApiError, "The node has ended: The data has version 2");
+    assertEquals(await places.use(await join(3, [2])).query(), 96);
+  },
+);
 
-slow.test("a new cluster without version 1 takes no command until all members have connected", async () => {
-  await using places = new Places();
-  const open = async (at: number) =>
-    places.use(await RaftKV.openMachine(accountOf([2]), places.member(at)));
-  const [first] = await Promise.all([0, 1].map(open));
-  await first!.query();
-  const propose = () => first!.propose(1, { timeoutMs: 500 });
-  const { code, outcome } = await assertRejects(propose, ApiError, "Not so: n3.");
-  assertEquals([code, outcome], ["members_outdated", "not_applied"]);
-  await open(2);
-  assertEquals(await first!.propose(1), 2);
-});
+Deno.test(
+  "[system] a new cluster without version 1 takes no command until all members have connected",
+  slow,
+  async () => {
+    await using places = new Places();
+    const open = async (at: number) =>
+      places.use(await RaftKV.openMachine(accountOf([2]), places.member(at)));
+    const [first] = await Promise.all([0, 1].map(open));
+    await first!.query();
+    const propose = () => first!.propose(1, { timeoutMs: 500 });
+    const { code, outcome } = await assertRejects(propose, ApiError, "Not so: n3.");
+    assertEquals([code, outcome], ["members_outdated", "not_applied"]);
+    await open(2);
+    assertEquals(await first!.propose(1), 2);
+  },
+);

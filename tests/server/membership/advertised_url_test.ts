@@ -76,43 +76,55 @@ async function put(url: string, key: string): Promise<boolean> {
   return response.ok;
 }
 
-heavy.test("a member with a new URL connects to the others, though its id is the greatest", async () => {
-  await using site = new InProcessCluster(OPTIONS);
-  await begin(site);
-  await site.stop("n3");
-  const url = newUrl(site, "n3");
-  await site.startAt("n3", moveTo(url));
-  await settled(site, { moved: ["n3"] });
-});
+Deno.test(
+  "a member with a new URL connects to the others, though its id is the greatest",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(OPTIONS);
+    await begin(site);
+    await site.stop("n3");
+    const url = newUrl(site, "n3");
+    await site.startAt("n3", moveTo(url));
+    await settled(site, { moved: ["n3"] });
+  },
+);
 
-heavy.test("a member with data moves under its old list, and a node without data is refused", async () => {
-  await using site = new InProcessCluster(OPTIONS);
-  await begin(site);
-  await site.stop("n2");
-  const flags = { id: "n2", cluster: site.list(), ...moveTo(newUrl(site, "n2")) };
-  for (const heal of ["on", "off"]) {
-    const empty = () => site.startAt("copy", { ...flags, heal });
-    await assertRejects(empty, ConfigError, `another URL for this node: "${site.url("n2")}"`);
-  }
-  for (let start = 0; start < 2; start++) {
-    await site.startAt("n2", { ...flags, heal: "on" });
-    await settled(site, { moved: ["n2"] });
+Deno.test(
+  "a member with data moves under its old list, and a node without data is refused",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(OPTIONS);
+    await begin(site);
     await site.stop("n2");
-  }
-});
+    const flags = { id: "n2", cluster: site.list(), ...moveTo(newUrl(site, "n2")) };
+    for (const heal of ["on", "off"]) {
+      const empty = () => site.startAt("copy", { ...flags, heal });
+      await assertRejects(empty, ConfigError, `another URL for this node: "${site.url("n2")}"`);
+    }
+    for (let start = 0; start < 2; start++) {
+      await site.startAt("n2", { ...flags, heal: "on" });
+      await settled(site, { moved: ["n2"] });
+      await site.stop("n2");
+    }
+  },
+);
 
-heavy.test("a majority with new URLs finds the member that stayed, and each other through it", async () => {
-  await using site = new InProcessCluster(OPTIONS);
-  await begin(site);
-  await site.stop("n2", "n3");
-  for (const id of ["n2", "n3"]) {
-    const url = newUrl(site, id);
-    await site.startAt(id, moveTo(url));
-  }
-  await settled(site, { moved: ["n2", "n3"] });
-});
+Deno.test(
+  "a majority with new URLs finds the member that stayed, and each other through it",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(OPTIONS);
+    await begin(site);
+    await site.stop("n2", "n3");
+    for (const id of ["n2", "n3"]) {
+      const url = newUrl(site, id);
+      await site.startAt(id, moveTo(url));
+    }
+    await settled(site, { moved: ["n2", "n3"] });
+  },
+);
 
-heavy.test("members that all have new URLs find each other by a corrected list", async () => {
+Deno.test("members that all have new URLs find each other by a corrected list", heavy, async () => {
   await using site = new InProcessCluster(OPTIONS);
   await begin(site);
   await site.stop(...IDS);
@@ -121,32 +133,40 @@ heavy.test("members that all have new URLs find each other by a corrected list",
   await settled(site, { moved: IDS });
 });
 
-heavy.test("members that all have new URLs find each other by the URL of one of them", async () => {
-  await using site = new InProcessCluster(OPTIONS);
-  await begin(site);
-  await site.stop(...IDS);
-  const join = newUrl(site, "n2");
-  for (const id of IDS) {
-    const url = newUrl(site, id);
-    await site.startAt(id, { ...moveTo(url), join });
-  }
-  await settled(site, { moved: IDS });
-});
+Deno.test(
+  "members that all have new URLs find each other by the URL of one of them",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(OPTIONS);
+    await begin(site);
+    await site.stop(...IDS);
+    const join = newUrl(site, "n2");
+    for (const id of IDS) {
+      const url = newUrl(site, id);
+      await site.startAt(id, { ...moveTo(url), join });
+    }
+    await settled(site, { moved: IDS });
+  },
+);
 
-heavy.test("a copy of a node that starts under another URL ends while the original runs", async () => {
-  await using site = new InProcessCluster(OPTIONS);
-  await begin(site);
-  await site.stop("n3");
-  await copy(site.path("n3"), site.path("copy"));
-  await site.startAt("n3");
-  const advertise = newUrl(site, "n3");
-  const copied = site.startAt("copy", moveTo(advertise));
-  const { message } = await assertRejects(() => copied, RunsTwiceError);
-  assertStringIncludes(message, site.url("n3"));
-  await settled(site, { moved: [] });
-});
+Deno.test(
+  "a copy of a node that starts under another URL ends while the original runs",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(OPTIONS);
+    await begin(site);
+    await site.stop("n3");
+    await copy(site.path("n3"), site.path("copy"));
+    await site.startAt("n3");
+    const advertise = newUrl(site, "n3");
+    const copied = site.startAt("copy", moveTo(advertise));
+    const { message } = await assertRejects(() => copied, RunsTwiceError);
+    assertStringIncludes(message, site.url("n3"));
+    await settled(site, { moved: [] });
+  },
+);
 
-heavy.test("an outdated list does not undo a later change of an operator", async () => {
+Deno.test("an outdated list does not undo a later change of an operator", heavy, async () => {
   await using site = new InProcessCluster(OPTIONS);
   await begin(site);
   await site.stop("n3");
@@ -190,7 +210,7 @@ Deno.test("a move that meets no leader, or has taken effect already, is no error
   stop.abort();
 });
 
-heavy.test("three members rotate their addresses under a corrected list", async () => {
+Deno.test("three members rotate their addresses under a corrected list", heavy, async () => {
   await using site = new InProcessCluster(OPTIONS);
   await begin(site);
   await site.stop(...IDS);
@@ -203,17 +223,21 @@ heavy.test("three members rotate their addresses under a corrected list", async 
   assertEquals(site.events.filter(({ kind }) => kind === "internal_error"), []);
 });
 
-heavy.test("a member takes the address of one that is down, which returns at a third", async () => {
-  await using site = new InProcessCluster(OPTIONS);
-  await begin(site);
-  await site.stop("n2", "n3");
-  const [first, taken, third] = [site.url("n1"), site.url("n3"), newUrl(site, "n3")];
-  await site.startAt("n2", moveTo(taken));
-  await until("the exchange", async () => (await membersAt(first)).members[1]?.url === taken);
-  await site.startAt("n3", moveTo(third));
-  await settledAt([first, taken, third]);
-  assertEquals(site.events.filter(({ kind }) => kind === "internal_error"), []);
-});
+Deno.test(
+  "a member takes the address of one that is down, which returns at a third",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(OPTIONS);
+    await begin(site);
+    await site.stop("n2", "n3");
+    const [first, taken, third] = [site.url("n1"), site.url("n3"), newUrl(site, "n3")];
+    await site.startAt("n2", moveTo(taken));
+    await until("the exchange", async () => (await membersAt(first)).members[1]?.url === taken);
+    await site.startAt("n3", moveTo(third));
+    await settledAt([first, taken, third]);
+    assertEquals(site.events.filter(({ kind }) => kind === "internal_error"), []);
+  },
+);
 
 /** Returns the requests of n1 for the URL of n2, which takes that URL back after the first. */
 async function contestedMoves({ isOwn }: { readonly isOwn: boolean }): Promise<readonly string[]> {

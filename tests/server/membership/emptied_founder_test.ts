@@ -38,45 +38,53 @@ async function grow(site: InProcessCluster): Promise<void> {
 }
 
 for (const store of ["new", "recovered"]) {
-  heavy.test(`the emptied founder of a ${store} store heals through the peers that dial it`, async () => {
-    await using site = new InProcessCluster(withTls());
-    await found(site, "old");
-    if (store === "recovered") {
+  Deno.test(
+    `the emptied founder of a ${store} store heals through the peers that dial it`,
+    heavy,
+    async () => {
+      await using site = new InProcessCluster(withTls());
+      await found(site, "old");
+      if (store === "recovered") {
+        await site.stop("n1");
+        await recoverAlone(site, "n1");
+      }
+      await grow(site);
+      await site.wipe("n1");
+      await startFounder(site, "on");
+      await until("its former self to leave", async () => {
+        const { members } = await clientOf(site, "n1").members();
+        return members.every(({ id }) => id !== "n1");
+      });
       await site.stop("n1");
-      await recoverAlone(site, "n1");
-    }
-    await grow(site);
-    await site.wipe("n1");
-    await startFounder(site, "on");
-    await until("its former self to leave", async () => {
-      const { members } = await clientOf(site, "n1").members();
-      return members.every(({ id }) => id !== "n1");
-    });
-    await site.stop("n1");
-    await startFounder(site, "on");
-    assertEquals(await keysAt(site, "n1"), ["old"]);
-    assertMatch((await clientOf(site, "n1").health()).nodeId, /^n1\./);
-  });
+      await startFounder(site, "on");
+      assertEquals(await keysAt(site, "n1"), ["old"]);
+      assertMatch((await clientOf(site, "n1").health()).nodeId, /^n1\./);
+    },
+  );
 }
 
-heavy.test("an emptied founder yields once its old peers have a quorum, and keeps its files", async () => {
-  await using site = new InProcessCluster(withTls());
-  await found(site, "old");
-  await grow(site);
-  await site.stop(...IDS);
-  await site.wipe("n1");
-  await found(site, "new");
-  await startJoiners(site, ["n2"]);
-  await untilRefused(site, "Its URL leads to another store");
-  assertEquals(await keysAt(site, "n1"), ["new"]);
+Deno.test(
+  "an emptied founder yields once its old peers have a quorum, and keeps its files",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(withTls());
+    await found(site, "old");
+    await grow(site);
+    await site.stop(...IDS);
+    await site.wipe("n1");
+    await found(site, "new");
+    await startJoiners(site, ["n2"]);
+    await untilRefused(site, "Its URL leads to another store");
+    assertEquals(await keysAt(site, "n1"), ["new"]);
 
-  await startJoiners(site, ["n3"]);
-  await untilEnded(site, "n1", "knows n1 by another data directory");
-  await assertRejects(() => startFounder(site, "on"), NotAMemberError);
-  await recoverAlone(site, "n1");
-  assertEquals(await keysAt(site, "n1"), ["new"]);
-  for (const id of ["n2", "n3"]) assertEquals(await keysAt(site, id), ["old"]);
-});
+    await startJoiners(site, ["n3"]);
+    await untilEnded(site, "n1", "knows n1 by another data directory");
+    await assertRejects(() => startFounder(site, "on"), NotAMemberError);
+    await recoverAlone(site, "n1");
+    assertEquals(await keysAt(site, "n1"), ["new"]);
+    for (const id of ["n2", "n3"]) assertEquals(await keysAt(site, id), ["old"]);
+  },
+);
 
 /** The founder starts once without its volume, and two nodes join it. Then the volume returns. */
 async function growByAccident(site: InProcessCluster): Promise<void> {
@@ -113,7 +121,7 @@ async function assertServes(site: InProcessCluster, key: string): Promise<void> 
 }
 
 // These follow "Two stores" in docs/troubleshooting.md.
-heavy.test("an operator keeps the store of a founder that has yielded", async () => {
+Deno.test("an operator keeps the store of a founder that has yielded", heavy, async () => {
   await using site = new InProcessCluster(withTls());
   await growByAccident(site);
   for (const id of ["n2", "n3"]) await moveAside(site, id);
@@ -123,7 +131,7 @@ heavy.test("an operator keeps the store of a founder that has yielded", async ()
   await assertServes(site, "old");
 });
 
-heavy.test("an operator keeps the store to which a founder has yielded", async () => {
+Deno.test("an operator keeps the store to which a founder has yielded", heavy, async () => {
   await using site = new InProcessCluster(withTls());
   await growByAccident(site);
   await moveAside(site, "n1");

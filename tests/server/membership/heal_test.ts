@@ -41,7 +41,7 @@ function waiting(site: InProcessCluster, text: string): Promise<unknown> {
   );
 }
 
-heavy.test("a member heals each time under a new id, and answers to its name", async () => {
+Deno.test("a member heals each time under a new id, and answers to its name", heavy, async () => {
   await using site = new InProcessCluster(withTls(HEAL));
   await foundStore(site, "old", IDS);
   const seen = ["n2"];
@@ -68,59 +68,71 @@ heavy.test("a member heals each time under a new id, and answers to its name", a
   await untilEnded(site, "n2", "It was removed");
 });
 
-slow.test("an empty node with another secret waits, and names the secret", async () => {
-  await using site = new InProcessCluster(withTls(HEAL));
-  await foundStore(site, "old", IDS);
-  await site.wipe("n2");
-  const secret = { "secret-file": site.files.write("other", "another secret".repeat(3)) };
-  const started = site.startMember("n2", secret);
-  const ended = assertRejects(() => started);
-  await waiting(site, "needs the cluster secret");
-  await site[Symbol.asyncDispose]();
-  await ended;
-});
+Deno.test(
+  "[system] an empty node with another secret waits, and names the secret",
+  slow,
+  async () => {
+    await using site = new InProcessCluster(withTls(HEAL));
+    await foundStore(site, "old", IDS);
+    await site.wipe("n2");
+    const secret = { "secret-file": site.files.write("other", "another secret".repeat(3)) };
+    const started = site.startMember("n2", secret);
+    const ended = assertRejects(() => started);
+    await waiting(site, "needs the cluster secret");
+    await site[Symbol.asyncDispose]();
+    await ended;
+  },
+);
 
-slow.test("the old volume of a healed member is refused, and the new one serves on", async () => {
-  await using site = new InProcessCluster(withTls(HEAL));
-  await foundStore(site, "old", IDS);
-  await site.stop("n2");
-  await Deno.rename(site.path("n2"), site.path("former"));
-  await site.startMember("n2");
-  const ids = await settled(site, "n2");
-  await site.stop("n2");
-  await site.startMember("n2", { data: site.path("former") });
-  await untilEnded(site, "n2", "It was removed, or replaced");
-  await site.startMember("n2");
-  assertEquals(await settled(site, "n2"), ids);
-});
+Deno.test(
+  "[system] the old volume of a healed member is refused, and the new one serves on",
+  slow,
+  async () => {
+    await using site = new InProcessCluster(withTls(HEAL));
+    await foundStore(site, "old", IDS);
+    await site.stop("n2");
+    await Deno.rename(site.path("n2"), site.path("former"));
+    await site.startMember("n2");
+    const ids = await settled(site, "n2");
+    await site.stop("n2");
+    await site.startMember("n2", { data: site.path("former") });
+    await untilEnded(site, "n2", "It was removed, or replaced");
+    await site.startMember("n2");
+    assertEquals(await settled(site, "n2"), ids);
+  },
+);
 
-slow.test("an empty majority founds no store, names recover, and joins the recovered member", async () => {
-  await using site = new InProcessCluster(withTls(HEAL));
-  await foundStore(site, "old", IDS);
-  await site.wipe("n1");
-  await site.startMember("n1");
-  const before = await settled(site, "n1");
-  await site.stop(...IDS);
-  await site.wipe("n2", "n3");
-  site.events.length = 0;
-  const healed = site.startMembers(["n2", "n3"]);
-  await waiting(site, "It may have the cluster's data");
-  await site.startMember("n1");
-  await waiting(site, RECOVER);
-  assertEquals((await clientOf(site, "n2").health()).reason, "joining");
-  assertEquals(site.events.filter(({ kind }) => kind === "leader_elected"), []);
-  await site.stop("n1");
-  await recoverAlone(site, "n1");
-  await healed;
-  const after = await settled(site, "n3");
-  assertEquals(after.map((id) => id.slice(0, 2)), IDS);
-  assertEquals(after[0], before[0]);
-  await site.stop(...IDS);
-  await site.startMembers();
-  for (const id of IDS) assertEquals(await keysAt(site, id), ["old"]);
-});
+Deno.test(
+  "[system] an empty majority founds no store, names recover, and joins the recovered member",
+  slow,
+  async () => {
+    await using site = new InProcessCluster(withTls(HEAL));
+    await foundStore(site, "old", IDS);
+    await site.wipe("n1");
+    await site.startMember("n1");
+    const before = await settled(site, "n1");
+    await site.stop(...IDS);
+    await site.wipe("n2", "n3");
+    site.events.length = 0;
+    const healed = site.startMembers(["n2", "n3"]);
+    await waiting(site, "It may have the cluster's data");
+    await site.startMember("n1");
+    await waiting(site, RECOVER);
+    assertEquals((await clientOf(site, "n2").health()).reason, "joining");
+    assertEquals(site.events.filter(({ kind }) => kind === "leader_elected"), []);
+    await site.stop("n1");
+    await recoverAlone(site, "n1");
+    await healed;
+    const after = await settled(site, "n3");
+    assertEquals(after.map((id) => id.slice(0, 2)), IDS);
+    assertEquals(after[0], before[0]);
+    await site.stop(...IDS);
+    await site.startMembers();
+    for (const id of IDS) assertEquals(await keysAt(site, id), ["old"]);
+  },
+);
 
-slow.test("a healed member stops empty nodes that do not heal", async () => {
+Deno.test("[system] a healed member stops empty nodes that do not heal", slow, async () => {
   await using site = new InProcessCluster(withTls(HEAL));
   await foundStore(site, "old", IDS);
   await site.wipe("n1");
@@ -132,7 +144,7 @@ slow.test("a healed member stops empty nodes that do not heal", async () => {
   for (const id of ["n2", "n3"]) await untilEnded(site, id, "has the cluster's data");
 });
 
-slow.test("a member that has joined heals, too", async () => {
+Deno.test("[system] a member that has joined heals, too", slow, async () => {
   await using site = new InProcessCluster(withTls());
   await site.startAt("n1", { advertise: site.url("n1") });
   const join = (id: string) =>
@@ -161,22 +173,33 @@ async function indexesAfterRestart(site: InProcessCluster): Promise<number[]> {
 }
 
 // [M-12]
-heavy.test("all members name one index of the membership after a snapshot and a restart", async () => {
-  await using site = new InProcessCluster(withTls(HEAL));
-  await foundStore(site, "old", IDS);
-  await until("version 5", async () => (await clientOf(site, "n1").status()).clusterVersion! >= 5);
-  const [expectedIndex = 0, ...others] = await indexesAfterRestart(site);
-  assertEquals(others, [expectedIndex, expectedIndex]);
-  await clientOf(site, "n1").changeMembers({ remove: ["n3"], expectedIndex });
-});
+Deno.test(
+  "all members name one index of the membership after a snapshot and a restart",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(withTls(HEAL));
+    await foundStore(site, "old", IDS);
+    await until(
+      "version 5",
+      async () => (await clientOf(site, "n1").status()).clusterVersion! >= 5,
+    );
+    const [expectedIndex = 0, ...others] = await indexesAfterRestart(site);
+    assertEquals(others, [expectedIndex, expectedIndex]);
+    await clientOf(site, "n1").changeMembers({ remove: ["n3"], expectedIndex });
+  },
+);
 
 // [M-12]
-slow.test("a member heals through a restarted follower of a cluster that is held at version 4", async () => {
-  await using site = new InProcessCluster(withTls({ ...HEAL, "cluster-version-max": "4" }));
-  await foundStore(site, "old", IDS);
-  const [ofSnapshot, ofLeader] = await indexesAfterRestart(site);
-  assertNotEquals(ofSnapshot, ofLeader);
-  await site.wipe("n3");
-  await site.startAt("n3", { join: site.url("n1"), advertise: site.url("n3") });
-  assertMatch((await settled(site, "n3"))[2]!, /^n3\./);
-});
+Deno.test(
+  "[system] a member heals through a restarted follower of a cluster that is held at version 4",
+  slow,
+  async () => {
+    await using site = new InProcessCluster(withTls({ ...HEAL, "cluster-version-max": "4" }));
+    await foundStore(site, "old", IDS);
+    const [ofSnapshot, ofLeader] = await indexesAfterRestart(site);
+    assertNotEquals(ofSnapshot, ofLeader);
+    await site.wipe("n3");
+    await site.startAt("n3", { join: site.url("n1"), advertise: site.url("n3") });
+    assertMatch((await settled(site, "n3"))[2]!, /^n3\./);
+  },
+);

@@ -136,58 +136,70 @@ Deno.test("a member that was removed while it was stopped learns of it, and caus
   assertEquals(await leader(), before);
 });
 
-heavy.test("a node that lost its directory does not return under the old id, but as a new node", async () => {
-  await using site = new InProcessCluster(JOINING);
-  const first = await site.startAt("a");
-  const second = await site.startAt("b", { join: first.url });
-  const third = await site.startAt("c", { join: first.url });
-  await Promise.all([inRole(first, second, "voter"), inRole(first, third, "voter")]);
-  await third.close();
-  const again = { listen: site.address("c"), join: first.url };
-  await assertRejects(() => site.startAt("empty", again), JoinRefusedError, "--replaces");
-  const mistaken = { listen: "127.0.0.1:0", join: first.url, replaces: "n9" };
-  await assertRejects(
-    () => site.startAt("other", mistaken),
-    JoinRefusedError,
-    "no member n9 to replace",
-  );
-  const flags = { ...again, replaces: third.nodeId };
-  const heir = await site.startAt("new", flags);
-  await inRole(first, heir, "voter");
-  const expected = [first, second, heir].map(({ nodeId }) => nodeId).sort();
-  await until("the old member to have left", async () => {
-    const { joint, members: after } = await members(first);
-    return !joint && after.map(({ id }) => id).join() === expected.join();
-  });
-});
+Deno.test(
+  "a node that lost its directory does not return under the old id, but as a new node",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(JOINING);
+    const first = await site.startAt("a");
+    const second = await site.startAt("b", { join: first.url });
+    const third = await site.startAt("c", { join: first.url });
+    await Promise.all([inRole(first, second, "voter"), inRole(first, third, "voter")]);
+    await third.close();
+    const again = { listen: site.address("c"), join: first.url };
+    await assertRejects(() => site.startAt("empty", again), JoinRefusedError, "--replaces");
+    const mistaken = { listen: "127.0.0.1:0", join: first.url, replaces: "n9" };
+    await assertRejects(
+      () => site.startAt("other", mistaken),
+      JoinRefusedError,
+      "no member n9 to replace",
+    );
+    const flags = { ...again, replaces: third.nodeId };
+    const heir = await site.startAt("new", flags);
+    await inRole(first, heir, "voter");
+    const expected = [first, second, heir].map(({ nodeId }) => nodeId).sort();
+    await until("the old member to have left", async () => {
+      const { joint, members: after } = await members(first);
+      return !joint && after.map(({ id }) => id).join() === expected.join();
+    });
+  },
+);
 
-heavy.test("a member that was stopped while all others were replaced returns with one URL", async () => {
-  await using site = new InProcessCluster(JOINING);
-  const first = await site.startAt("a");
-  const second = await site.startAt("b", { join: first.url, ...HASTY });
-  const third = await site.startAt("c", { join: first.url });
-  await Promise.all([inRole(first, second, "voter"), inRole(first, third, "voter")]);
-  await third.close();
-  const fourth = await site.startAt("d", { join: first.url, replaces: first.nodeId });
-  await assertRejects(() => first.finished, NotAMemberError);
-  const fifth = await site.startAt("e", { join: fourth.url, replaces: second.nodeId });
-  await assertRejects(() => second.finished, NotAMemberError);
-  assertEquals(await put(fifth, "meanwhile"), 200);
-  const back = await site.startAt("c", { join: fifth.url, ...HASTY });
-  await until("it to have what it missed", () => seen(back, "meanwhile"));
-  assertEquals(await put(back, "k"), 200);
-});
+Deno.test(
+  "a member that was stopped while all others were replaced returns with one URL",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(JOINING);
+    const first = await site.startAt("a");
+    const second = await site.startAt("b", { join: first.url, ...HASTY });
+    const third = await site.startAt("c", { join: first.url });
+    await Promise.all([inRole(first, second, "voter"), inRole(first, third, "voter")]);
+    await third.close();
+    const fourth = await site.startAt("d", { join: first.url, replaces: first.nodeId });
+    await assertRejects(() => first.finished, NotAMemberError);
+    const fifth = await site.startAt("e", { join: fourth.url, replaces: second.nodeId });
+    await assertRejects(() => second.finished, NotAMemberError);
+    assertEquals(await put(fifth, "meanwhile"), 200);
+    const back = await site.startAt("c", { join: fifth.url, ...HASTY });
+    await until("it to have what it missed", () => seen(back, "meanwhile"));
+    assertEquals(await put(back, "k"), 200);
+  },
+);
 
-heavy.test("a first member that lost its directory ends and does not vote again", async () => {
-  await using site = new InProcessCluster(JOINING);
-  await site.startMembers(IDS, HASTY);
-  await inRole(site.node("n1"), site.node("n3"), "voter");
-  await site.stop("n3");
-  const wiped = await site.startMember("n3", { ...HASTY, data: site.path("n3-wiped") });
-  await assertRejects(() => wiped.finished, NotAMemberError, "by another data directory");
-  const back = await site.startMember("n3", HASTY);
-  await until("it to serve", async () => await put(back, "k") === 200);
-});
+Deno.test(
+  "a first member that lost its directory ends and does not vote again",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(JOINING);
+    await site.startMembers(IDS, HASTY);
+    await inRole(site.node("n1"), site.node("n3"), "voter");
+    await site.stop("n3");
+    const wiped = await site.startMember("n3", { ...HASTY, data: site.path("n3-wiped") });
+    await assertRejects(() => wiped.finished, NotAMemberError, "by another data directory");
+    const back = await site.startMember("n3", HASTY);
+    await until("it to serve", async () => await put(back, "k") === 200);
+  },
+);
 
 Deno.test("a node with data stays in its cluster, whatever --join says", async () => {
   await using site = new InProcessCluster(JOINING);

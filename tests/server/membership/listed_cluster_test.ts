@@ -47,48 +47,56 @@ Deno.test("a mistake in a node's first list is undone by a corrected list", asyn
   }
 });
 
-heavy.test("a node with data of another cluster than its list says which, and keeps the data", async () => {
-  await using site = new InProcessCluster(OPTIONS);
-  const alone = await site.startAt("n3", { id: "n3" });
-  await until("it to take a write", () => put(alone.url, "own"));
-  await alone.close();
-  const first = await site.startMember("n1");
-  await site.startMember("n2");
-  await until("the others to have data", () => put(first.url, "theirs"));
-  const clusterOf = async (url: string): Promise<string> =>
-    (await (await fetch(`${url}/cluster/members?consistency=stale`)).json()).clusterId;
-  const theirs = await clusterOf(first.url);
-  const { message } = await assertRejects(() => site.startMember("n3"), ConfigError);
-  const again = await site.startAt("n3", { id: "n3" });
-  for (const id of [theirs, await clusterOf(again.url)]) assert(message.includes(id), message);
-  assert(message.includes("keep this directory") && message.includes("--join"), message);
-  await until("its data to be there", () => has(again.url, "own"));
-  await until(
-    "it to say whom it turns away",
-    () =>
-      site.events.some((event) =>
-        event.kind === "peer_down" && event.reason.startsWith("Refused the peer: wrong_cluster")
-      ),
-  );
-});
+Deno.test(
+  "a node with data of another cluster than its list says which, and keeps the data",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(OPTIONS);
+    const alone = await site.startAt("n3", { id: "n3" });
+    await until("it to take a write", () => put(alone.url, "own"));
+    await alone.close();
+    const first = await site.startMember("n1");
+    await site.startMember("n2");
+    await until("the others to have data", () => put(first.url, "theirs"));
+    const clusterOf = async (url: string): Promise<string> =>
+      (await (await fetch(`${url}/cluster/members?consistency=stale`)).json()).clusterId;
+    const theirs = await clusterOf(first.url);
+    const { message } = await assertRejects(() => site.startMember("n3"), ConfigError);
+    const again = await site.startAt("n3", { id: "n3" });
+    for (const id of [theirs, await clusterOf(again.url)]) assert(message.includes(id), message);
+    assert(message.includes("keep this directory") && message.includes("--join"), message);
+    await until("its data to be there", () => has(again.url, "own"));
+    await until(
+      "it to say whom it turns away",
+      () =>
+        site.events.some((event) =>
+          event.kind === "peer_down" && event.reason.startsWith("Refused the peer: wrong_cluster")
+        ),
+    );
+  },
+);
 
-heavy.test("a node with data of another cluster ends also if those of its list return after it", async () => {
-  await using site = new InProcessCluster(OPTIONS);
-  // Nobody dials the smallest id, so that no link tells it of the others.
-  const alone = await site.startAt("n1", { id: "n1" });
-  await until("it to take a write", () => put(alone.url, "own"));
-  await alone.close();
-  const others = [await site.startMember("n2"), await site.startMember("n3")];
-  for (const { url } of others) await until("the others to have data", () => put(url, "theirs"));
-  for (const other of others) await other.close();
-  const { finished } = await site.startMember("n1");
-  await site.startMember("n2");
-  await site.startMember("n3");
-  const { message } = await assertRejects(() => finished, ConfigError);
-  assert(message.includes("is of cluster"), message);
-});
+Deno.test(
+  "a node with data of another cluster ends also if those of its list return after it",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(OPTIONS);
+    // Nobody dials the smallest id, so that no link tells it of the others.
+    const alone = await site.startAt("n1", { id: "n1" });
+    await until("it to take a write", () => put(alone.url, "own"));
+    await alone.close();
+    const others = [await site.startMember("n2"), await site.startMember("n3")];
+    for (const { url } of others) await until("the others to have data", () => put(url, "theirs"));
+    for (const other of others) await other.close();
+    const { finished } = await site.startMember("n1");
+    await site.startMember("n2");
+    await site.startMember("n3");
+    const { message } = await assertRejects(() => finished, ConfigError);
+    assert(message.includes("is of cluster"), message);
+  },
+);
 
-heavy.test("a member with an outdated list stays in its cluster", async () => {
+Deno.test("a member with an outdated list stays in its cluster", heavy, async () => {
   await using site = new InProcessCluster(OPTIONS);
   const first = await site.startMember("n1");
   await site.startMember("n2");

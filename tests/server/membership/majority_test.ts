@@ -72,53 +72,65 @@ async function replaceUnseen(site: InProcessCluster, prefix: string): Promise<vo
 }
 
 // [L-1] [L-2]
-heavy.test("a member serves with a new one that it has never heard of, whichever id is smaller", async () => {
-  await Promise.all(["a", "z"].map(async (prefix) => {
+Deno.test(
+  "a member serves with a new one that it has never heard of, whichever id is smaller",
+  heavy,
+  async () => {
+    await Promise.all(["a", "z"].map(async (prefix) => {
+      await using site = new InProcessCluster(OPTIONS);
+      await replaceUnseen(site, prefix);
+      await start(site, "n3");
+      await untilServing(site, "n4", "n3");
+      await untilVoters(site, "n3", ["n1", "n3", "n4"]);
+    }));
+  },
+);
+
+// [L-1] [L-2]
+Deno.test(
+  "a member serves with the successor at an old member's URL, after a snapshot and restarts",
+  heavy,
+  async () => {
     await using site = new InProcessCluster(OPTIONS);
-    await replaceUnseen(site, prefix);
-    await start(site, "n3");
-    await untilServing(site, "n4", "n3");
-    await untilVoters(site, "n3", ["n1", "n3", "n4"]);
-  }));
-});
+    await found(site, IDS);
+    await site.stop("n1");
+    await start(site, "n4", { join: site.url("n2") });
+    await untilVoters(site, "n4", ["n1", "n2", "n3", "n4"]);
+    await start(site, "n5", { join: site.url("n2") });
+    await untilVoters(site, "n5", FIVE);
+    await site.wipe("n2");
+    await start(site, "n2", { heal: "on", id: "n2" });
+    await untilVoters(site, "n2", FIVE);
+    for (const name of ["n2", "n4"]) {
+      await bodyOf(site.fetch(name, "/v1/snapshot", { method: "POST" }));
+    }
+    await site.stop("n2", "n3", "n4", "n5");
+    for (const name of ["n1", "n2", "n4"]) await start(site, name);
+    await untilServing(site, "n1", "n2", "n4");
+  },
+);
 
 // [L-1] [L-2]
-heavy.test("a member serves with the successor at an old member's URL, after a snapshot and restarts", async () => {
-  await using site = new InProcessCluster(OPTIONS);
-  await found(site, IDS);
-  await site.stop("n1");
-  await start(site, "n4", { join: site.url("n2") });
-  await untilVoters(site, "n4", ["n1", "n2", "n3", "n4"]);
-  await start(site, "n5", { join: site.url("n2") });
-  await untilVoters(site, "n5", FIVE);
-  await site.wipe("n2");
-  await start(site, "n2", { heal: "on", id: "n2" });
-  await untilVoters(site, "n2", FIVE);
-  for (const name of ["n2", "n4"]) {
-    await bodyOf(site.fetch(name, "/v1/snapshot", { method: "POST" }));
-  }
-  await site.stop("n2", "n3", "n4", "n5");
-  for (const name of ["n1", "n2", "n4"]) await start(site, name);
-  await untilServing(site, "n1", "n2", "n4");
-});
-
-// [L-1] [L-2]
-heavy.test("a member that has moved, and knows no running one, needs only the URL of a new one", async () => {
-  await using site = new InProcessCluster(OPTIONS);
-  await found(site, IDS);
-  await site.stop("n3");
-  await start(site, "n5", { join: site.url("n1"), replaces: "n3" });
-  await untilVoters(site, "n5", ["n1", "n2", "n5"]);
-  await site.stop("n5");
-  await start(site, "n4", { join: site.url("n1"), replaces: "n2" });
-  await untilVoters(site, "n4", ["n1", "n4", "n5"]);
-  await site.stop("n1", "n2");
-  await move(site, "n5", { join: site.url("n4") });
-  await untilVoters(site, "n4", ["n1", "n4", "n5"]);
-});
+Deno.test(
+  "a member that has moved, and knows no running one, needs only the URL of a new one",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(OPTIONS);
+    await found(site, IDS);
+    await site.stop("n3");
+    await start(site, "n5", { join: site.url("n1"), replaces: "n3" });
+    await untilVoters(site, "n5", ["n1", "n2", "n5"]);
+    await site.stop("n5");
+    await start(site, "n4", { join: site.url("n1"), replaces: "n2" });
+    await untilVoters(site, "n4", ["n1", "n4", "n5"]);
+    await site.stop("n1", "n2");
+    await move(site, "n5", { join: site.url("n4") });
+    await untilVoters(site, "n4", ["n1", "n4", "n5"]);
+  },
+);
 
 // [L-1]
-heavy.test("a member serves with one that has moved while it was away", async () => {
+Deno.test("a member serves with one that has moved while it was away", heavy, async () => {
   await using site = new InProcessCluster(OPTIONS);
   await found(site, IDS);
   await site.stop("n1", "n3");
@@ -130,17 +142,21 @@ heavy.test("a member serves with one that has moved while it was away", async ()
 });
 
 // [L-1]
-heavy.test("two members that have moved find each other through a third that cannot lead", async () => {
-  await using site = new InProcessCluster(OPTIONS);
-  await found(site, FIVE);
-  await site.stop("n1");
-  await untilServing(site, "n4", "n5");
-  await site.stop("n2", "n3", "n4", "n5");
-  await Promise.all([start(site, "n1"), move(site, "n4"), move(site, "n5")]);
-  await untilVoters(site, "n1", FIVE);
-});
+Deno.test(
+  "two members that have moved find each other through a third that cannot lead",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(OPTIONS);
+    await found(site, FIVE);
+    await site.stop("n1");
+    await untilServing(site, "n4", "n5");
+    await site.stop("n2", "n3", "n4", "n5");
+    await Promise.all([start(site, "n1"), move(site, "n4"), move(site, "n5")]);
+    await untilVoters(site, "n1", FIVE);
+  },
+);
 
-heavy.test("a new member without a log starts while the cluster has no leader", async () => {
+Deno.test("a new member without a log starts while the cluster has no leader", heavy, async () => {
   await using site = new InProcessCluster(OPTIONS);
   await found(site, ["n1", "n2"]);
   // It is added, and gets no link.

@@ -87,7 +87,7 @@ Deno.test("one body changes any number of members, and new ones get ids of their
   } as unknown);
 });
 
-heavy.test("a body that is none changes nothing", async () => {
+Deno.test("a body that is none changes nothing", heavy, async () => {
   const url = "http://n4.test:8001";
   const wrong: readonly unknown[] = [
     [],

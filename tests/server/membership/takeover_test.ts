@@ -33,23 +33,27 @@ async function problemsAt(site: InProcessCluster, id: string): Promise<string> {
 const VOTERS = IDS.map((id) => `${id} voter`);
 
 // [M-14]
-slow.test("a clone that heals changes no member, and hinders neither the real one nor its healing", async () => {
-  await using site = new InProcessCluster(withTls(HEAL));
-  await foundStore(site, "old", IDS);
-  await site.stop("n2");
-  // It waits until the test ends.
-  site.startAt("clone", { id: "n2", cluster: site.list() }).catch(() => {});
-  await reported(site, "joining", `not reached at ${site.url("n2")}`);
-  assertStringIncludes((await clientOf(site, "clone").health()).problem ?? "", "may be a clone");
-  assertEquals(await rolesAt(site, "n1"), VOTERS);
-  await site.startMember("n2");
-  await reported(site, "joining", "Another process answers");
-  await site.wipe("n2");
-  await site.startMember("n2");
-  await until("n2 to heal", async () => (await rolesAt(site, "n2")).join() === VOTERS.join());
-});
+Deno.test(
+  "[system] a clone that heals changes no member, and hinders neither the real one nor its healing",
+  slow,
+  async () => {
+    await using site = new InProcessCluster(withTls(HEAL));
+    await foundStore(site, "old", IDS);
+    await site.stop("n2");
+    // It waits until the test ends.
+    site.startAt("clone", { id: "n2", cluster: site.list() }).catch(() => {});
+    await reported(site, "joining", `not reached at ${site.url("n2")}`);
+    assertStringIncludes((await clientOf(site, "clone").health()).problem ?? "", "may be a clone");
+    assertEquals(await rolesAt(site, "n1"), VOTERS);
+    await site.startMember("n2");
+    await reported(site, "joining", "Another process answers");
+    await site.wipe("n2");
+    await site.startMember("n2");
+    await until("n2 to heal", async () => (await rolesAt(site, "n2")).join() === VOTERS.join());
+  },
+);
 
-heavy.test("a node sends no token to the URL that a request to heal names", async () => {
+Deno.test("a node sends no token to the URL that a request to heal names", heavy, async () => {
   await using site = new InProcessCluster(withTls(HEAL));
   await foundStore(site, "old", IDS);
   const tokens: (string | null)[] = [];
@@ -70,75 +74,91 @@ heavy.test("a node sends no token to the URL that a request to heal names", asyn
 });
 
 // [M-14]
-slow.test("a learner that the leader does not reach at its URL replaces nobody, and says so", async () => {
-  await using site = new InProcessCluster(withTls(HEAL));
-  await foundStore(site, "old", IDS);
-  await site.stop("n2");
-  // Its id is smaller than all others, so it dials every member.
-  const replacing = { join: site.url("n1"), replaces: "n2", advertise: site.url("n2") };
-  await site.startAt("clone", { ...replacing, heal: "off" });
-  await reported(site, "awaits_promotion", `No leader reaches it at ${site.url("n2")}`);
-  for (const id of ["n1", "n3"]) {
-    assertEquals(await rolesAt(site, id), ["n- connection", ...VOTERS]);
-    assertStringIncludes(await problemsAt(site, id), "the leader does not reach it");
-  }
-  await site.startMember("n2");
-  assertEquals(await keysAt(site, "n2"), ["old"]);
-  await site.wipe("n2");
-  await site.startMember("n2");
-  await until("n2 to heal", async () => (await rolesAt(site, "n2")).join() === VOTERS.join());
-  await untilEnded(site, "clone", "It was removed");
-});
+Deno.test(
+  "[system] a learner that the leader does not reach at its URL replaces nobody, and says so",
+  slow,
+  async () => {
+    await using site = new InProcessCluster(withTls(HEAL));
+    await foundStore(site, "old", IDS);
+    await site.stop("n2");
+    // Its id is smaller than all others, so it dials every member.
+    const replacing = { join: site.url("n1"), replaces: "n2", advertise: site.url("n2") };
+    await site.startAt("clone", { ...replacing, heal: "off" });
+    await reported(site, "awaits_promotion", `No leader reaches it at ${site.url("n2")}`);
+    for (const id of ["n1", "n3"]) {
+      assertEquals(await rolesAt(site, id), ["n- connection", ...VOTERS]);
+      assertStringIncludes(await problemsAt(site, id), "the leader does not reach it");
+    }
+    await site.startMember("n2");
+    assertEquals(await keysAt(site, "n2"), ["old"]);
+    await site.wipe("n2");
+    await site.startMember("n2");
+    await until("n2 to heal", async () => (await rolesAt(site, "n2")).join() === VOTERS.join());
+    await untilEnded(site, "clone", "It was removed");
+  },
+);
 
-slow.test("a learner names the URL that the leader dials, also if its settings have another", async () => {
-  await using site = new InProcessCluster(withTls());
-  await foundStore(site, "old", IDS);
-  const mistyped = site.url("vacant");
-  await site.startAt("clone", { join: site.url("n1"), advertise: mistyped });
-  await site.stop("clone");
-  site.events.length = 0;
-  await site.startAt("clone", { join: site.url("n1") });
-  await reported(site, "awaits_promotion", `No leader reaches it at ${mistyped}.`);
-});
+Deno.test(
+  "[system] a learner names the URL that the leader dials, also if its settings have another",
+  slow,
+  async () => {
+    await using site = new InProcessCluster(withTls());
+    await foundStore(site, "old", IDS);
+    const mistyped = site.url("vacant");
+    await site.startAt("clone", { join: site.url("n1"), advertise: mistyped });
+    await site.stop("clone");
+    site.events.length = 0;
+    await site.startAt("clone", { join: site.url("n1") });
+    await reported(site, "awaits_promotion", `No leader reaches it at ${mistyped}.`);
+  },
+);
 
-slow.test("an empty node heals under a new URL only if the cluster knows its member there", async () => {
-  await using site = new InProcessCluster(withTls(HEAL));
-  await foundStore(site, "old", IDS);
-  await site.stop("n2");
-  const moved = { id: "n2", cluster: site.list(), advertise: site.url("clone") };
-  await assertRejects(() => site.startAt("clone", moved), ConfigError, "another URL");
-  assertEquals(await rolesAt(site, "n1"), VOTERS);
-  const move = [{ id: "n2", url: site.url("clone") }];
-  await until("a move", () => clientOf(site, "n1").changeMembers({ move }));
-  // A linearizable read shows that a member has the new URL.
-  for (const id of ["n1", "n3"]) await rolesAt(site, id);
-  await site.startAt("clone", moved);
-  await until("n2 to heal", async () => (await rolesAt(site, "clone")).join() === VOTERS.join());
-});
+Deno.test(
+  "[system] an empty node heals under a new URL only if the cluster knows its member there",
+  slow,
+  async () => {
+    await using site = new InProcessCluster(withTls(HEAL));
+    await foundStore(site, "old", IDS);
+    await site.stop("n2");
+    const moved = { id: "n2", cluster: site.list(), advertise: site.url("clone") };
+    await assertRejects(() => site.startAt("clone", moved), ConfigError, "another URL");
+    assertEquals(await rolesAt(site, "n1"), VOTERS);
+    const move = [{ id: "n2", url: site.url("clone") }];
+    await until("a move", () => clientOf(site, "n1").changeMembers({ move }));
+    // A linearizable read shows that a member has the new URL.
+    for (const id of ["n1", "n3"]) await rolesAt(site, id);
+    await site.startAt("clone", moved);
+    await until("n2 to heal", async () => (await rolesAt(site, "clone")).join() === VOTERS.join());
+  },
+);
 
 // [M-13]
-slow.test("a node whose quota is too small stays a learner, is named, and stops no write", async () => {
-  await using site = new InProcessCluster(withTls(HEAL));
-  await foundStore(site, "old", IDS);
-  const client = clientOf(site, "n1");
-  for (let key = 0; key < 10; key++) await client.put(`large/${key}`, "x".repeat(1_000_000));
-  await site.wipe("n3");
-  await site.startMember("n3", { "quota-bytes": "8MiB" });
-  await reported(site, "awaits_promotion", "quota is too small");
-  // A leader that has just started does not know the size of the store yet.
-  await site.stop("n1", "n2");
-  await site.startMembers(["n1", "n2"]);
-  await until("a write", () => client.put("new", 1));
-  await until("the wait", async () => (await rolesAt(site, "n1")).includes("n3 quota"));
-  assertStringIncludes(await problemsAt(site, "n1"), "its quota of 8 MiB is too small");
-  assertEquals(await rolesAt(site, "n1"), [...VOTERS, "n3 quota"]);
-  await client.put("later", 1);
-  const readiness = async () =>
-    (await (await fetch(`http://127.0.0.1:${site.port("n3")}/readyz`)).json()).reason;
-  await until("the reason of its probe", async () => await readiness() === "not_voting");
-  assert((await client.status()).memory!.quotaBytes > 8 * 2 ** 20);
-  await site.stop("n3");
-  await site.startMember("n3");
-  await until("n3 to vote", async () => (await rolesAt(site, "n3")).join() === VOTERS.join());
-  await until("n3 to be ready", async () => await readiness() === undefined);
-});
+Deno.test(
+  "[system] a node whose quota is too small stays a learner, is named, and stops no write",
+  slow,
+  async () => {
+    await using site = new InProcessCluster(withTls(HEAL));
+    await foundStore(site, "old", IDS);
+    const client = clientOf(site, "n1");
+    for (let key = 0; key < 10; key++) await client.put(`large/${key}`, "x".repeat(1_000_000));
+    await site.wipe("n3");
+    await site.startMember("n3", { "quota-bytes": "8MiB" });
+    await reported(site, "awaits_promotion", "quota is too small");
+    // A leader that has just started does not know the size of the store yet.
+    await site.stop("n1", "n2");
+    await site.startMembers(["n1", "n2"]);
+    await until("a write", () => client.put("new", 1));
+    await until("the wait", async () => (await rolesAt(site, "n1")).includes("n3 quota"));
+    assertStringIncludes(await problemsAt(site, "n1"), "its quota of 8 MiB is too small");
+    assertEquals(await rolesAt(site, "n1"), [...VOTERS, "n3 quota"]);
+    await client.put("later", 1);
+    const readiness = async () =>
+      (await (await fetch(`http://127.0.0.1:${site.port("n3")}/readyz`)).json()).reason;
+    await until("the reason of its probe", async () => await readiness() === "not_voting");
+    assert((await client.status()).memory!.quotaBytes > 8 * 2 ** 20);
+    await site.stop("n3");
+    await site.startMember("n3");
+    await until("n3 to vote", async () => (await rolesAt(site, "n3")).join() === VOTERS.join());
+    await until("n3 to be ready", async () => await readiness() === undefined);
+  },
+);

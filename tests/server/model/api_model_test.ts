@@ -34,50 +34,58 @@ async function begun(): Promise<{ readonly subject: Subject; readonly cursor: st
 }
 
 for (const route of ROUTES) {
-  heavy.test(`${nameOf(route)}: whatever is wrong gets its documented code, and changes nothing`, async () => {
-    const { subject, cursor } = await begun();
-    const right = rightCall(route);
-    for (const { name, code, put } of faultsOf(route, cursor)) {
-      await subject.refuse(put(right), { code, name });
-    }
-    await subject.compare();
-    // Each was wrong for what was put into it, and for nothing else.
-    const answer = await subject.send(right);
-    assertEquals(answer.status, 200);
-    await answer.body?.cancel();
-  });
-}
-
-slow.test("random requests of every route, right ones and wrong ones, are answered as the model says", async () => {
-  const { cursor } = await begun();
-  // Those of megabytes were seen above.
-  const faults = new Map(ROUTES.map((route) => {
-    const isSmall = ({ put }: Fault) => sizeOf(put(rightCall(route))) < 20_000;
-    return [route, faultsOf(route, cursor).filter(isSmall)];
-  }));
-  /** Something that can be wrong with a request; null if its failure would have no body to read. */
-  const faultFor = ({ method, path }: Call, at: number): Fault | null => {
-    const ofRoute = faults.get(routeOf(method, path)) ?? [];
-    return ofRoute[at % ofRoute.length] ?? null;
-  };
-  const step = fc.tuple(someActions, fc.array(fc.nat(5_000), { minLength: 20, maxLength: 20 }));
-  await fc.assert(
-    fc.asyncProperty(step, async ([actions, chances]) => {
-      const subject = new Subject();
-      for (const [at, action] of actions.entries()) {
-        await subject.perform(action);
-        if (action.do === "wait" || (action.do === "get" && action.head)) continue;
-        // A stream of lines may be longer than a page.
-        const isLines = action.do === "list" && action.route === "lines";
-        const call = callOf(isLines ? { ...action, route: "v1" } : action, subject.model);
-        const fault = faultFor(call, chances[at % chances.length]!);
-        if (fault !== null) await subject.refuse(fault.put(call), fault);
+  Deno.test(
+    `${nameOf(route)}: whatever is wrong gets its documented code, and changes nothing`,
+    heavy,
+    async () => {
+      const { subject, cursor } = await begun();
+      const right = rightCall(route);
+      for (const { name, code, put } of faultsOf(route, cursor)) {
+        await subject.refuse(put(right), { code, name });
       }
       await subject.compare();
-    }),
-    { numRuns: 300 },
+      // Each was wrong for what was put into it, and for nothing else.
+      const answer = await subject.send(right);
+      assertEquals(answer.status, 200);
+      await answer.body?.cancel();
+    },
   );
-});
+}
+
+Deno.test(
+  "[system] random requests of every route, right ones and wrong ones, are answered as the model says",
+  slow,
+  async () => {
+    const { cursor } = await begun();
+    // Those of megabytes were seen above.
+    const faults = new Map(ROUTES.map((route) => {
+      const isSmall = ({ put }: Fault) => sizeOf(put(rightCall(route))) < 20_000;
+      return [route, faultsOf(route, cursor).filter(isSmall)];
+    }));
+    /** Something that can be wrong with a request; null if its failure would have no body to read. */
+    const faultFor = ({ method, path }: Call, at: number): Fault | null => {
+      const ofRoute = faults.get(routeOf(method, path)) ?? [];
+      return ofRoute[at % ofRoute.length] ?? null;
+    };
+    const step = fc.tuple(someActions, fc.array(fc.nat(5_000), { minLength: 20, maxLength: 20 }));
+    await fc.assert(
+      fc.asyncProperty(step, async ([actions, chances]) => {
+        const subject = new Subject();
+        for (const [at, action] of actions.entries()) {
+          await subject.perform(action);
+          if (action.do === "wait" || (action.do === "get" && action.head)) continue;
+          // A stream of lines may be longer than a page.
+          const isLines = action.do === "list" && action.route === "lines";
+          const call = callOf(isLines ? { ...action, route: "v1" } : action, subject.model);
+          const fault = faultFor(call, chances[at % chances.length]!);
+          if (fault !== null) await subject.refuse(fault.put(call), fault);
+        }
+        await subject.compare();
+      }),
+      { numRuns: 300 },
+    );
+  },
+);
 
 /** Fills a store, a lease and the history to where they are full. */
 async function overfill(subject: Subject): Promise<void> {
@@ -132,33 +140,37 @@ async function askBeyondStore(subject: Subject): Promise<void> {
   for (const call of calls) await (await subject.send(call)).body?.cancel();
 }
 
-slow.test("each route fails in every way of its own that the document names", async () => {
-  const seen = new Set<string>();
-  const onFailure = ({ method, path }: Call, code: string) => {
-    seen.add(`${nameOf(routeOf(method, path))} ${code}`);
-  };
-  const { cursor } = await begun();
-  for (const route of ROUTES) {
-    const subject = new Subject(onFailure);
-    const right = rightCall(route);
-    for (const { put, code, name } of faultsOf(route, cursor)) {
-      if (code !== "method_not_allowed") await subject.refuse(put(right), { code, name });
+Deno.test(
+  "[system] each route fails in every way of its own that the document names",
+  slow,
+  async () => {
+    const seen = new Set<string>();
+    const onFailure = ({ method, path }: Call, code: string) => {
+      seen.add(`${nameOf(routeOf(method, path))} ${code}`);
+    };
+    const { cursor } = await begun();
+    for (const route of ROUTES) {
+      const subject = new Subject(onFailure);
+      const right = rightCall(route);
+      for (const { put, code, name } of faultsOf(route, cursor)) {
+        if (code !== "method_not_allowed") await subject.refuse(put(right), { code, name });
+      }
     }
-  }
-  for (const actions of fc.sample(someActions, { numRuns: 300, seed: 1 })) {
-    const subject = new Subject(onFailure);
-    for (const action of actions) await subject.perform(action);
-  }
-  await overfill(new Subject(onFailure));
-  await askBeyondStore(new Subject(onFailure));
-  // Short paths ask for the same operations.
-  const own = ROUTES.filter(({ subject, isShort }) => subject !== "Cluster" && !isShort);
-  const named = own.flatMap((route) =>
-    route.schema.failures.filter((code) => !OF_OTHER_TESTS.includes(code))
-      .map((code) => `${nameOf(route)} ${code}`)
-  );
-  assertEquals(named.filter((each) => !seen.has(each)), []);
-});
+    for (const actions of fc.sample(someActions, { numRuns: 300, seed: 1 })) {
+      const subject = new Subject(onFailure);
+      for (const action of actions) await subject.perform(action);
+    }
+    await overfill(new Subject(onFailure));
+    await askBeyondStore(new Subject(onFailure));
+    // Short paths ask for the same operations.
+    const own = ROUTES.filter(({ subject, isShort }) => subject !== "Cluster" && !isShort);
+    const named = own.flatMap((route) =>
+      route.schema.failures.filter((code) => !OF_OTHER_TESTS.includes(code))
+        .map((code) => `${nameOf(route)} ${code}`)
+    );
+    assertEquals(named.filter((each) => !seen.has(each)), []);
+  },
+);
 
 /** Errors that a single node never returns; tests/server/service/consistent_reads_test.ts covers them. */
 const OF_OTHER_TESTS: readonly FailureCode[] = ["too_stale", "revision_not_reached"];

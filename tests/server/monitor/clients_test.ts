@@ -153,30 +153,34 @@ for (const [name, [open, connections]] of Object.entries(INTERFACES)) {
   });
 }
 
-heavy.test("refused requests count, and those without a valid token for their address", async () => {
-  await using site = new InProcessCluster();
-  const { url, root, countsOnce } = await startOn(site);
-  await using owned = new AsyncDisposableStack();
-  const create = async (name: string) => (await root.auth.createToken(name, { roles: [] })).token;
-  const { ask } = httpOf({ url, owned });
-  const get = (path: string, token: string) => () =>
-    ask(path, { headers: { authorization: `Bearer ${token}` } });
-  const socket = owned.use(await connect(url));
-  await socket.ask({ op: "authenticate", token: await create("unknown-op") });
-  const grpc = owned.use(new GrpcClient(url));
-  const token = await create("denied-call");
-  const refused = {
-    "denied": get("/v1/kv/a", await create("denied")),
-    "no-route": get("/nowhere", await create("no-route")),
-    "unknown-op": () => socket.ask({ op: "nothing" }),
-    "denied-call": () => outcomeOf(grpc.call("range", { key: KEY }, { token })),
-    "127.0.0.1": () => get("/v1/kv/a", crypto.randomUUID())(),
-  };
-  const all = async () => {
-    for (const request of Object.values(refused)) await request();
-  };
-  for (const name of Object.keys(refused)) await countsOnce(name, all);
-});
+Deno.test(
+  "refused requests count, and those without a valid token for their address",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const { url, root, countsOnce } = await startOn(site);
+    await using owned = new AsyncDisposableStack();
+    const create = async (name: string) => (await root.auth.createToken(name, { roles: [] })).token;
+    const { ask } = httpOf({ url, owned });
+    const get = (path: string, token: string) => () =>
+      ask(path, { headers: { authorization: `Bearer ${token}` } });
+    const socket = owned.use(await connect(url));
+    await socket.ask({ op: "authenticate", token: await create("unknown-op") });
+    const grpc = owned.use(new GrpcClient(url));
+    const token = await create("denied-call");
+    const refused = {
+      "denied": get("/v1/kv/a", await create("denied")),
+      "no-route": get("/nowhere", await create("no-route")),
+      "unknown-op": () => socket.ask({ op: "nothing" }),
+      "denied-call": () => outcomeOf(grpc.call("range", { key: KEY }, { token })),
+      "127.0.0.1": () => get("/v1/kv/a", crypto.randomUUID())(),
+    };
+    const all = async () => {
+      for (const request of Object.values(refused)) await request();
+    };
+    for (const name of Object.keys(refused)) await countsOnce(name, all);
+  },
+);
 
 Deno.test("each message in a body of the gateway counts", async () => {
   await using site = new InProcessCluster();
@@ -206,7 +210,7 @@ Deno.test("a connection without a request counts for its address, until it close
   await until("the connection to end", async () => await connections() === 0);
 });
 
-slow.test("a node forgets a client that has gone", async () => {
+Deno.test("[system] a node forgets a client that has gone", slow, async () => {
   await using site = new InProcessCluster();
   const { token, send, report } = await startOn(site);
   await until("the client to appear", async () => {

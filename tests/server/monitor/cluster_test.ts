@@ -15,7 +15,7 @@ interface Scene {
 
 const PUTS = 'raftkv_server_requests_total{method="PUT",route="/v1/kv/{key}",code="200"}';
 
-slow.test("a cluster shows its state in metrics, probes and logs", async (test) => {
+Deno.test("[system] a cluster shows its state in metrics, probes and logs", slow, async (test) => {
   await using cluster = await Cluster.startSteady(["--log-level", "debug"]);
   const leader = await cluster.leader();
   const follower = cluster.nodes.find((node) => node !== leader)!;
@@ -24,8 +24,11 @@ slow.test("a cluster shows its state in metrics, probes and logs", async (test) 
   await step("writes move counters, histograms and gauges", countsWrites);
   await step("watches count while they are open", countsWatches);
   await step("page, board and rules name what a node serves", namesAgree);
-  await needs("promtool").step(test, "promtool accepts the metrics", async () => {
-    await promtool(["check", "metrics"], (await ask(follower, "/metrics")).text);
+  await test.step({
+    ...needs("promtool").step("promtool accepts the metrics"),
+    fn: async () => {
+      await promtool(["check", "metrics"], (await ask(follower, "/metrics")).text);
+    },
   });
   await step("the revision or the idempotency key leads to the leader's line", followsWhileOpen);
   const root = await tokenFor(cluster.nodes[0]!, "root");

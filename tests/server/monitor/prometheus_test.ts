@@ -48,37 +48,47 @@ const BACKGROUND = [
   ['raftkv_disk_wal_fsync_duration_seconds_bucket{le="+Inf"}', "0+100"],
 ];
 
-needs("promtool").test("each alert fires on its fault, and none in a sound cluster", async () => {
-  using directory = new TemporaryDirectory();
-  const alerts = RULES.map(({ alert }) => alert);
-  assertEquals(alerts, Object.keys(CASES));
-  const tests = [false, true].map((isFaulty) => ({
-    interval: "1m",
-    input_series: [
-      ...BACKGROUND,
-      ...Object.values(CASES).map(([series, sound, faulty]) => [series, isFaulty ? faulty : sound]),
-    ].map(([series, values]) => ({ series, values: `${values}x20` })),
-    promql_expr_test: [{
-      expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
-      eval_time: "20m",
-      exp_samples: isFaulty
-        ? alerts.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 }))
-        : [],
-    }],
-  }));
-  const suite = { rule_files: [directory.write("alerts.yml", deployed("alerts.yml"))], tests };
-  await promtool(["test", "rules", directory.write("test.yml", JSON.stringify(suite))]);
-});
+Deno.test(
+  "[system] each alert fires on its fault, and none in a sound cluster",
+  needs("promtool"),
+  async () => {
+    using directory = new TemporaryDirectory();
+    const alerts = RULES.map(({ alert }) => alert);
+    assertEquals(alerts, Object.keys(CASES));
+    const tests = [false, true].map((isFaulty) => ({
+      interval: "1m",
+      input_series: [
+        ...BACKGROUND,
+        ...Object.values(CASES).map((
+          [series, sound, faulty],
+        ) => [series, isFaulty ? faulty : sound]),
+      ].map(([series, values]) => ({ series, values: `${values}x20` })),
+      promql_expr_test: [{
+        expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
+        eval_time: "20m",
+        exp_samples: isFaulty
+          ? alerts.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 }))
+          : [],
+      }],
+    }));
+    const suite = { rule_files: [directory.write("alerts.yml", deployed("alerts.yml"))], tests };
+    await promtool(["test", "rules", directory.write("test.yml", JSON.stringify(suite))]);
+  },
+);
 
-needs("promtool").test("Prometheus accepts the scrape config and the board's queries", async () => {
-  using directory = new TemporaryDirectory();
-  for (const name of ["prometheus.yml", "alerts.yml"]) directory.write(name, deployed(name));
-  for (const name of ["ca.crt", "prometheus.token"]) directory.write(name, "");
-  await promtool(["check", "config", `${directory.path}/prometheus.yml`]);
-  const rules = QUERIES.map((expr, at) => ({ record: `query_${at}`, expr }));
-  const board = JSON.stringify({ groups: [{ name: "board", rules }] });
-  await promtool(["check", "rules", directory.write("board.yml", board)]);
-});
+Deno.test(
+  "[system] Prometheus accepts the scrape config and the board's queries",
+  needs("promtool"),
+  async () => {
+    using directory = new TemporaryDirectory();
+    for (const name of ["prometheus.yml", "alerts.yml"]) directory.write(name, deployed(name));
+    for (const name of ["ca.crt", "prometheus.token"]) directory.write(name, "");
+    await promtool(["check", "config", `${directory.path}/prometheus.yml`]);
+    const rules = QUERIES.map((expr, at) => ({ record: `query_${at}`, expr }));
+    const board = JSON.stringify({ groups: [{ name: "board", rules }] });
+    await promtool(["check", "rules", directory.write("board.yml", board)]);
+  },
+);
 
 Deno.test("a bucket counts the durations up to and including its bound, in seconds", () => {
   const histogram = new Histogram();

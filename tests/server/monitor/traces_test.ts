@@ -11,7 +11,7 @@ type Span = {
   readonly attributes: readonly { readonly key: string; readonly value: object }[];
 };
 
-heavy.test("a span reaches the collector as a part of its client's trace", async () => {
+Deno.test("a span reaches the collector as a part of its client's trace", heavy, async () => {
   const spans: Span[] = [];
   const address = { hostname: "127.0.0.1", port: 0, onListen() {} };
   await using collector = Deno.serve(address, async (request) => {

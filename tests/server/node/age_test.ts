@@ -68,7 +68,7 @@ Deno.test("the memory of a program does not count against the share of its node"
   assertEquals(findingsOf(await (await node.get("/cluster/status")).json()), []);
 });
 
-heavy.test("a node tells of the snapshot by which it catches up", async () => {
+Deno.test("a node tells of the snapshot by which it catches up", heavy, async () => {
   await using site = new InProcessCluster(withTls({ "snapshot-log-bytes-min": "1" }));
   await foundStore(site, "a", ["n1", "n2", "n3"]);
   await site.stop("n3");

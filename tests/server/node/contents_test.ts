@@ -33,7 +33,7 @@ async function flipBit(node: RunningNode): Promise<void> {
   machine[HISTORY].state.records.get(keyFromText("balance")!)!.value[0]! ^= 8;
 }
 
-heavy.test("an outvoted node is fenced, and recover still finds its data", async () => {
+Deno.test("an outvoted node is fenced, and recover still finds its data", heavy, async () => {
   await using site = new InProcessCluster();
   const { n1, n3, startThird } = await startCluster(site);
   assertEquals((await health(n1, "--compare")).code, 0);
@@ -61,7 +61,7 @@ heavy.test("an outvoted node is fenced, and recover still finds its data", async
   assertEquals((await site.connect(recovered).get("balance"))?.value, 100);
 });
 
-heavy.test("two members that differ both serve, until the third decides", async () => {
+Deno.test("two members that differ both serve, until the third decides", heavy, async () => {
   await using site = new InProcessCluster();
   const { n1, n2, n3, startThird } = await startCluster(site);
   await n3.close();
@@ -76,23 +76,27 @@ heavy.test("two members that differ both serve, until the third decides", async 
   assertEquals((await site.connect(n1).get("balance"))?.value, 100);
 });
 
-heavy.test("the advice in a dispute keeps the sound side, although the leader is wrong", async () => {
-  await using site = new InProcessCluster();
-  const { n1, n2, n3, startThird } = await startCluster(site);
-  await until("n1 to lead", () => site.connect(n1).moveLeader("n1"));
-  await n3.close();
-  await flipBit(n1);
-  const advice = "Do not start a missing voter yet";
-  await until("the advice", async () => (await health(n2, "--compare")).stdout.includes(advice));
-  const exported = async ({ url }: RunningNode) =>
-    JSON.parse((await raftkv(["export", "--stale", "--node", url])).stdout).value;
-  assertEquals([await exported(n1), await exported(n2)], [900, 100]);
-  await n1.close();
-  const third = await startThird();
-  for (const node of [n2, third]) {
-    assertEquals((await site.connect(node).get("balance"))?.value, 100);
-  }
-});
+Deno.test(
+  "the advice in a dispute keeps the sound side, although the leader is wrong",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const { n1, n2, n3, startThird } = await startCluster(site);
+    await until("n1 to lead", () => site.connect(n1).moveLeader("n1"));
+    await n3.close();
+    await flipBit(n1);
+    const advice = "Do not start a missing voter yet";
+    await until("the advice", async () => (await health(n2, "--compare")).stdout.includes(advice));
+    const exported = async ({ url }: RunningNode) =>
+      JSON.parse((await raftkv(["export", "--stale", "--node", url])).stdout).value;
+    assertEquals([await exported(n1), await exported(n2)], [900, 100]);
+    await n1.close();
+    const third = await startThird();
+    for (const node of [n2, third]) {
+      assertEquals((await site.connect(node).get("balance"))?.value, 100);
+    }
+  },
+);
 
 Deno.test("a comparison needs the right to snapshots", async () => {
   await using site = new InProcessCluster();

@@ -38,8 +38,9 @@ const MISHAPS: Readonly<Record<string, (directory: string) => void>> = {
   },
 };
 
-unlessWindows("unlink").test(
+Deno.test(
   "a node ends, and takes no more writes, if its data directory is taken away",
+  unlessWindows("unlink"),
   async () => {
     await Promise.all(
       Object.entries(MISHAPS).map(async ([what, happen]) => {
@@ -79,8 +80,9 @@ Deno.test("a node ends if an older copy is written over its log", async () => {
   await assertRejects(() => node.finished, LostLogError);
 });
 
-unlessWindows("unlink").test(
+Deno.test(
   "a snapshot that fails for the missing directory ends the node for that cause",
+  unlessWindows("unlink"),
   async () => {
     await using site = new InProcessCluster();
     const node = await site.start();

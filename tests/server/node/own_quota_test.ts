@@ -47,51 +47,59 @@ async function open(data: string, foundMemoryBytes: number, flags = {}) {
 const TOO_SMALL = "critical: The host of n1 is too small for the store";
 
 for (const [source, logBytes] of [["log", 99 * MIB], ["snapshot", 1]] as const) {
-  slow.test(`a smaller default quota stays above the store in a ${source}, and no restart raises it`, async () => {
-    using data = new TemporaryDirectory();
-    const flags = { "snapshot-log-bytes-min": `${logBytes}` };
-    {
-      await using node = await open(data.path, LARGE, flags);
-      await node.hasQuota(134);
-      await node.add("a", 10);
-    }
-    {
+  Deno.test(
+    `[system] a smaller default quota stays above the store in a ${source}, and no restart raises it`,
+    slow,
+    async () => {
+      using data = new TemporaryDirectory();
+      const flags = { "snapshot-log-bytes-min": `${logBytes}` };
+      {
+        await using node = await open(data.path, LARGE, flags);
+        await node.hasQuota(134);
+        await node.add("a", 10);
+      }
+      {
+        await using node = await open(data.path, SMALL, flags);
+        await node.hasQuota(15);
+        assertEquals(await node.findings(), [TOO_SMALL]);
+        await node.add("b", 3);
+        await node.isRecorded();
+      }
+      {
+        await using node = await open(data.path, SMALL, flags);
+        await until("the finding", async () => (await node.findings()).includes(TOO_SMALL));
+        await node.hasQuota(15);
+        await node.kv.put("c", 1);
+        await node.kv.deletePrefix("a/");
+        assertEquals(await node.findings(), [
+          "warning: n1 keeps a larger quota than the 8 MiB that fit its memory.",
+        ]);
+      }
       await using node = await open(data.path, SMALL, flags);
-      await node.hasQuota(15);
-      assertEquals(await node.findings(), [TOO_SMALL]);
-      await node.add("b", 3);
-      await node.isRecorded();
-    }
-    {
-      await using node = await open(data.path, SMALL, flags);
-      await until("the finding", async () => (await node.findings()).includes(TOO_SMALL));
-      await node.hasQuota(15);
-      await node.kv.put("c", 1);
-      await node.kv.deletePrefix("a/");
-      assertEquals(await node.findings(), [
-        "warning: n1 keeps a larger quota than the 8 MiB that fit its memory.",
-      ]);
-    }
-    await using node = await open(data.path, SMALL, flags);
-    await node.hasQuota(8);
-    assertEquals(await node.findings(), []);
-  });
+      await node.hasQuota(8);
+      assertEquals(await node.findings(), []);
+    },
+  );
 }
 
-slow.test("a store that has filled its default quota is full after a restart", async () => {
-  using data = new TemporaryDirectory();
-  {
+Deno.test(
+  "[system] a store that has filled its default quota is full after a restart",
+  slow,
+  async () => {
+    using data = new TemporaryDirectory();
+    {
+      await using node = await open(data.path, SMALL);
+      await node.hasQuota(8);
+      await node.isRecorded();
+      await assertRejects(() => node.add("a", 9), KvError, "memory quota");
+    }
     await using node = await open(data.path, SMALL);
-    await node.hasQuota(8);
-    await node.isRecorded();
-    await assertRejects(() => node.add("a", 9), KvError, "memory quota");
-  }
-  await using node = await open(data.path, SMALL);
-  await assertRejects(() => node.kv.put("b", 1), KvError, "memory quota");
-  assertEquals(await node.findings(), ["critical: The store is full"]);
-});
+    await assertRejects(() => node.kv.put("b", 1), KvError, "memory quota");
+    assertEquals(await node.findings(), ["critical: The store is full"]);
+  },
+);
 
-slow.test("a quota or memory that the operator sets is never raised", async () => {
+Deno.test("[system] a quota or memory that the operator sets is never raised", slow, async () => {
   for (const flags of [{ "quota-bytes": "8MiB" }, { "memory-bytes": `${SMALL}` }]) {
     using data = new TemporaryDirectory();
     {

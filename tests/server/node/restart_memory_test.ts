@@ -24,18 +24,22 @@ async function appendNoOps(directory: string): Promise<void> {
   await store.close();
 }
 
-heavy.test("a node with 500,000 entries in its log restarts within a heap of 96 MiB", async () => {
-  using directory = new TemporaryDirectory();
-  {
-    await using kv = await RaftKV.open({ directory: directory.path, timeoutMs: 60_000 });
-    await kv.put("key", "kept");
-  }
-  await appendNoOps(directory.path);
-  const program = `
+Deno.test(
+  "a node with 500,000 entries in its log restarts within a heap of 96 MiB",
+  heavy,
+  async () => {
+    using directory = new TemporaryDirectory();
+    {
+      await using kv = await RaftKV.open({ directory: directory.path, timeoutMs: 60_000 });
+      await kv.put("key", "kept");
+    }
+    await appendNoOps(directory.path);
+    const program = `
     import { RaftKV } from "${import.meta.resolve("@raftkv/embed")}";
     await using kv = await RaftKV.open({ directory: Deno.args[0], timeoutMs: 60_000 });
     console.log((await kv.get("key")).value);`;
-  const heap = "--v8-flags=--max-old-space-size=96,--max-semi-space-size=8";
-  const output = await runOrThrow(Deno.execPath(), ["eval", heap, program, directory.path]);
-  assertEquals(output.trim(), "kept");
-});
+    const heap = "--v8-flags=--max-old-space-size=96,--max-semi-space-size=8";
+    const output = await runOrThrow(Deno.execPath(), ["eval", heap, program, directory.path]);
+    assertEquals(output.trim(), "kept");
+  },
+);

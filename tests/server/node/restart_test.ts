@@ -34,7 +34,7 @@ async function writeAndStop(site: InProcessCluster): Promise<number> {
 }
 
 // [Q-13]
-heavy.test("after a clean stop a node serves all that it had, alone", async () => {
+Deno.test("after a clean stop a node serves all that it had, alone", heavy, async () => {
   await using site = new InProcessCluster(STEADY);
   await startSteady(site);
   const revision = await writeAndStop(site);
@@ -51,28 +51,32 @@ heavy.test("after a clean stop a node serves all that it had, alone", async () =
 });
 
 // [Q-13]
-heavy.test("a node without a record refuses until it has caught up, but names its members", async () => {
-  await using site = new InProcessCluster(STEADY);
-  await startSteady(site);
-  await writeAndStop(site);
-  await Deno.remove(`${site.path("n1")}/${APPLIED_RECORD_NAME}`);
-  await site.startMember("n1");
-  const stale = "consistency=stale";
-  for (const path of [`/v1/kv/a?${stale}`, `/v1/leases?${stale}`, "/v1/watch?key=a&revision=1"]) {
-    const { error } = await (await site.fetch("n1", `${path}&timeout=20ms`)).json();
-    assertEquals([error.code, error.retryable], ["no_leader", true], path);
-    assert(error.message.includes("has not caught up"), error.message);
-  }
-  for (const path of [`/cluster/members?${stale}`, "/cluster/status?timeout=1ms", "/metrics"]) {
-    assert((await site.fetch("n1", path)).ok, path);
-  }
-  await site.stop("n1");
-  await site.startMember("n1");
-  const waiting = site.fetch("n1", `/v1/kv/c?${stale}&timeout=60s`);
-  await site.startMember("n2", electionTimeout(300, 600));
-  await site.startMember("n3", electionTimeout(300, 600));
-  assertEquals((await waiting).status, 200);
-});
+Deno.test(
+  "a node without a record refuses until it has caught up, but names its members",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(STEADY);
+    await startSteady(site);
+    await writeAndStop(site);
+    await Deno.remove(`${site.path("n1")}/${APPLIED_RECORD_NAME}`);
+    await site.startMember("n1");
+    const stale = "consistency=stale";
+    for (const path of [`/v1/kv/a?${stale}`, `/v1/leases?${stale}`, "/v1/watch?key=a&revision=1"]) {
+      const { error } = await (await site.fetch("n1", `${path}&timeout=20ms`)).json();
+      assertEquals([error.code, error.retryable], ["no_leader", true], path);
+      assert(error.message.includes("has not caught up"), error.message);
+    }
+    for (const path of [`/cluster/members?${stale}`, "/cluster/status?timeout=1ms", "/metrics"]) {
+      assert((await site.fetch("n1", path)).ok, path);
+    }
+    await site.stop("n1");
+    await site.startMember("n1");
+    const waiting = site.fetch("n1", `/v1/kv/c?${stale}&timeout=60s`);
+    await site.startMember("n2", electionTimeout(300, 600));
+    await site.startMember("n3", electionTimeout(300, 600));
+    assertEquals((await waiting).status, 200);
+  },
+);
 
 Deno.test("a new member with a custom machine shows no state before it has a leader", async () => {
   using ports = new Ports();

@@ -62,42 +62,50 @@ async function storeAfter(all: readonly Write[]) {
   return { ...app, get, list, pages, pagesBack };
 }
 
-heavy.test("the pages of a folder have each key or its folder once, with exact counts at any revision", () =>
-  fc.assert(
-    fc.asyncProperty(writes, scopes, text(1, 2), async (all, scope, delimiter) => {
-      const store = await storeAfter(all);
-      const keys = await store.list({ ...scope, keysOnly: true });
-      const groups = Map.groupBy(keys, ({ key }) => {
-        const [name, ...rest] = key.slice(scope.prefix.length).split(delimiter);
-        return rest.length === 0 ? null : scope.prefix + name + delimiter;
-      });
-      const pages = await store.pages("folder", { ...scope, delimiter });
-      assertEquals(pages.flatMap(({ items }) => items), groups.get(null) ?? []);
-      groups.delete(null);
-      const folders = [...groups].map(([prefix, { length }]) => ({ prefix, count: length }));
-      assertEquals(pages.flatMap(({ folders }) => folders), folders);
-      for (const { count } of pages) assertEquals(count, keys.length);
-    }),
-    RUNS,
-  ));
+Deno.test(
+  "the pages of a folder have each key or its folder once, with exact counts at any revision",
+  heavy,
+  () =>
+    fc.assert(
+      fc.asyncProperty(writes, scopes, text(1, 2), async (all, scope, delimiter) => {
+        const store = await storeAfter(all);
+        const keys = await store.list({ ...scope, keysOnly: true });
+        const groups = Map.groupBy(keys, ({ key }) => {
+          const [name, ...rest] = key.slice(scope.prefix.length).split(delimiter);
+          return rest.length === 0 ? null : scope.prefix + name + delimiter;
+        });
+        const pages = await store.pages("folder", { ...scope, delimiter });
+        assertEquals(pages.flatMap(({ items }) => items), groups.get(null) ?? []);
+        groups.delete(null);
+        const folders = [...groups].map(([prefix, { length }]) => ({ prefix, count: length }));
+        assertEquals(pages.flatMap(({ folders }) => folders), folders);
+        for (const { count } of pages) assertEquals(count, keys.length);
+      }),
+      RUNS,
+    ),
+);
 
-heavy.test("a search finds the keys, and on request the values, that contain a text", () =>
-  fc.assert(
-    fc.asyncProperty(writes, scopes, text(1, 2), async (all, scope, contains) => {
-      const store = await storeAfter(all);
-      for (const values of [false, true]) {
-        const expected = (await store.list(scope)).filter(({ key, value }) =>
-          key.includes(contains, scope.prefix.length) || (values && `${value}`.includes(contains))
-        );
-        const pages = await store.pages("search", { ...scope, contains, values });
-        const found = pages.flatMap(({ items }) => items);
-        assertEquals(found, expected.map(({ value: _, ...rest }) => rest));
-      }
-    }),
-    RUNS,
-  ));
+Deno.test(
+  "a search finds the keys, and on request the values, that contain a text",
+  heavy,
+  () =>
+    fc.assert(
+      fc.asyncProperty(writes, scopes, text(1, 2), async (all, scope, contains) => {
+        const store = await storeAfter(all);
+        for (const values of [false, true]) {
+          const expected = (await store.list(scope)).filter(({ key, value }) =>
+            key.includes(contains, scope.prefix.length) || (values && `${value}`.includes(contains))
+          );
+          const pages = await store.pages("search", { ...scope, contains, values });
+          const found = pages.flatMap(({ items }) => items);
+          assertEquals(found, expected.map(({ value: _, ...rest }) => rest));
+        }
+      }),
+      RUNS,
+    ),
+);
 
-heavy.test("a folder and a search have the same pages in both directions", () =>
+Deno.test("a folder and a search have the same pages in both directions", heavy, () =>
   fc.assert(
     fc.asyncProperty(writes, scopes, text(1, 2), fc.boolean(), async (all, scope, part, flag) => {
       const { pages, pagesBack } = await storeAfter(all);
@@ -109,41 +117,51 @@ heavy.test("a folder and a search have the same pages in both directions", () =>
     RUNS,
   ));
 
-heavy.test("sizes are the sums over a list, and the largest children come first", () =>
-  fc.assert(
-    fc.asyncProperty(writes, scopes, fc.integer({ min: 1, max: 4 }), async (all, scope, limit) => {
-      const store = await storeAfter(all);
-      const keys = await store.list(scope);
-      const sumsOf = (some: readonly KeyValueJson[]) => {
-        const sum = (texts: unknown[]) => new TextEncoder().encode(texts.join("")).length;
-        const sizeBytes = sum(some.map(({ value }) => value));
-        const memoryBytes = sizeBytes + 2 * sum(some.map(({ key }) => key)) + 70 * some.length;
-        return { count: some.length, sizeBytes, memoryBytes };
-      };
-      const groups = Map.groupBy(
-        keys,
-        ({ key }) => key.slice(0, key.indexOf("/", scope.prefix.length) + 1) || key,
-      );
-      const children = [...groups].map(([name, some]) => ({ name, ...sumsOf(some) }));
-      const isFolder = ({ name }: { name: string }) => name.endsWith("/") && name !== scope.prefix;
-      const asFolder = ({ name, ...sums }: { name: string }) => ({ prefix: name, ...sums });
-      const pages = await store.pages("folder", { ...scope, sizes: true });
-      assertEquals(
-        pages.flatMap(({ folders }) => folders),
-        children.filter(isFolder).map(asFolder),
-      );
+Deno.test(
+  "sizes are the sums over a list, and the largest children come first",
+  heavy,
+  () =>
+    fc.assert(
+      fc.asyncProperty(
+        writes,
+        scopes,
+        fc.integer({ min: 1, max: 4 }),
+        async (all, scope, limit) => {
+          const store = await storeAfter(all);
+          const keys = await store.list(scope);
+          const sumsOf = (some: readonly KeyValueJson[]) => {
+            const sum = (texts: unknown[]) => new TextEncoder().encode(texts.join("")).length;
+            const sizeBytes = sum(some.map(({ value }) => value));
+            const memoryBytes = sizeBytes + 2 * sum(some.map(({ key }) => key)) + 70 * some.length;
+            return { count: some.length, sizeBytes, memoryBytes };
+          };
+          const groups = Map.groupBy(
+            keys,
+            ({ key }) => key.slice(0, key.indexOf("/", scope.prefix.length) + 1) || key,
+          );
+          const children = [...groups].map(([name, some]) => ({ name, ...sumsOf(some) }));
+          const isFolder = ({ name }: { name: string }) =>
+            name.endsWith("/") && name !== scope.prefix;
+          const asFolder = ({ name, ...sums }: { name: string }) => ({ prefix: name, ...sums });
+          const pages = await store.pages("folder", { ...scope, sizes: true });
+          assertEquals(
+            pages.flatMap(({ folders }) => folders),
+            children.filter(isFolder).map(asFolder),
+          );
 
-      const largest = children.sort((a, b) => b.memoryBytes - a.memoryBytes).slice(0, limit);
-      const { folders, items, ...total } = await store.get("sizes", { ...scope, limit });
-      assertEquals(total, { ...sumsOf(keys), revision: scope.revision });
-      assertEquals(folders, largest.filter(isFolder).map(asFolder));
-      assertEquals(
-        items.map(({ key }: KeyValueJson) => key),
-        largest.filter((each) => !isFolder(each)).map(({ name }) => name),
-      );
-    }),
-    RUNS,
-  ));
+          const largest = children.sort((a, b) => b.memoryBytes - a.memoryBytes).slice(0, limit);
+          const { folders, items, ...total } = await store.get("sizes", { ...scope, limit });
+          assertEquals(total, { ...sumsOf(keys), revision: scope.revision });
+          assertEquals(folders, largest.filter(isFolder).map(asFolder));
+          assertEquals(
+            items.map(({ key }: KeyValueJson) => key),
+            largest.filter((each) => !isFolder(each)).map(({ name }) => name),
+          );
+        },
+      ),
+      RUNS,
+    ),
+);
 
 Deno.test("a folder with one child is skipped, also the one that is asked for", async () => {
   const keys = ["/r/a/b/1", "/r/a/b/2", "/r/c/d/only", "/r/e/", "/r/e/f/1", "/r/g/1", "/r/g/2"];
@@ -207,7 +225,7 @@ Deno.test("a page may follow a key of Deno KV that is longer than other keys", a
   assertEquals((await store.get("search", { startAfter, contains: "b" })).items.length, 1);
 });
 
-heavy.test("a difference names each key once that two lists disagree on", () =>
+Deno.test("a difference names each key once that two lists disagree on", heavy, () =>
   fc.assert(
     fc.asyncProperty(writes, scopes, revisions, async (all, { prefix, revision: one }, other) => {
       const store = await storeAfter(all);

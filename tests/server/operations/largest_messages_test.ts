@@ -58,7 +58,7 @@ Deno.test("the transaction with the largest command is applied, and is there aft
   assertEquals((await site.connect(await site.start()).get("a"))?.value === value, true);
 });
 
-heavy.test("commands and results that no message holds end no node", async () => {
+Deno.test("commands and results that no message holds end no node", heavy, async () => {
   using directory = new TemporaryDirectory();
   using ports = new Ports();
   await using owned = new AsyncDisposableStack();

@@ -58,12 +58,16 @@ Deno.test("pages of any size join to the whole list, each key once", async () =>
   }
 });
 
-heavy.test("a list shows 100 items if not told otherwise, and 1,000 at the most", async () => {
-  const app = await withKeys(Array.from({ length: 1_005 }, (_, i) => `k${i}`));
-  assertEquals((await page(app, "")).items.length, 100);
-  assertEquals((await page(app, "limit=1000")).items.length, 1_000);
-  await assertFailure(await app.request("/kv?limit=1001"), 400, "invalid_argument");
-});
+Deno.test(
+  "a list shows 100 items if not told otherwise, and 1,000 at the most",
+  heavy,
+  async () => {
+    const app = await withKeys(Array.from({ length: 1_005 }, (_, i) => `k${i}`));
+    assertEquals((await page(app, "")).items.length, 100);
+    assertEquals((await page(app, "limit=1000")).items.length, 1_000);
+    await assertFailure(await app.request("/kv?limit=1001"), 400, "invalid_argument");
+  },
+);
 
 Deno.test("a page ends early once it holds one MiB", async () => {
   const app = appUnderTest();

@@ -77,30 +77,34 @@ const REQUESTS = [
   }),
 ];
 
-heavy.test("each route needs the permission that the table declares, and no other", async () => {
-  await using site = new InProcessCluster();
-  const { node, root, token } = await site.withTenant();
-  const assertOpens = async (token: string, granted: readonly string[]) => {
-    for (const { op, target, ...init } of REQUESTS) {
-      const headers = { authorization: `Bearer ${token}` };
-      const response = await node.fetch(new Request(node.url + target, { ...init, headers }));
-      if (response.ok && specOf(op).response) assertDeclared(op, await response.json());
-      else await response.body?.cancel();
-      const isAllowed = response.status !== 401 && response.status !== 403;
-      assertEquals(isAllowed, granted.includes(specOf(op).permission), `${op} with ${granted}`);
+Deno.test(
+  "each route needs the permission that the table declares, and no other",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const { node, root, token } = await site.withTenant();
+    const assertOpens = async (token: string, granted: readonly string[]) => {
+      for (const { op, target, ...init } of REQUESTS) {
+        const headers = { authorization: `Bearer ${token}` };
+        const response = await node.fetch(new Request(node.url + target, { ...init, headers }));
+        if (response.ok && specOf(op).response) assertDeclared(op, await response.json());
+        else await response.body?.cancel();
+        const isAllowed = response.status !== 401 && response.status !== 403;
+        assertEquals(isAllowed, granted.includes(specOf(op).permission), `${op} with ${granted}`);
+      }
+    };
+    await assertOpens("rkv_wrong", ["none"]);
+    const roles: [api.RoleBody, ...string[]][] = [
+      [{}],
+      [{ read: [""] }, "read", "read or write"],
+      [{ write: [""] }, "write"],
+      [{ read: [""], write: [""] }, "read", "write", "read or write", "read and write"],
+      [{ write: [""], rights: ["compaction"] }, "write", "compaction", "compaction and write"],
+      ...api.RIGHTS.map((right): [api.RoleBody, string] => [{ rights: [right] }, right]),
+    ];
+    for (const [role, ...granted] of roles) {
+      await root.auth.putRole("own", role);
+      await assertOpens(token, ["none", "token", ...granted]);
     }
-  };
-  await assertOpens("rkv_wrong", ["none"]);
-  const roles: [api.RoleBody, ...string[]][] = [
-    [{}],
-    [{ read: [""] }, "read", "read or write"],
-    [{ write: [""] }, "write"],
-    [{ read: [""], write: [""] }, "read", "write", "read or write", "read and write"],
-    [{ write: [""], rights: ["compaction"] }, "write", "compaction", "compaction and write"],
-    ...api.RIGHTS.map((right): [api.RoleBody, string] => [{ rights: [right] }, right]),
-  ];
-  for (const [role, ...granted] of roles) {
-    await root.auth.putRole("own", role);
-    await assertOpens(token, ["none", "token", ...granted]);
-  }
-});
+  },
+);

@@ -164,7 +164,7 @@ Deno.test("a range of the past is counted as it was", async () => {
   assertEquals(count, 1_000);
 });
 
-heavy.test("a big range streams as lines, whole and of one revision", async () => {
+Deno.test("a big range streams as lines, whole and of one revision", heavy, async () => {
   const app = await withKeys(Array.from({ length: 1_500 }, (_, i) => `k${i}`));
   const answer = await app.request("/v1/kv?prefix=k", NDJSON);
   assertEquals(answer.headers.get("content-type"), "application/x-ndjson");

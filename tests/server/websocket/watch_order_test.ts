@@ -50,42 +50,46 @@ function received({ id, client }: Subject): number[] {
 }
 
 for (let seed = 1; seed <= 20; seed++) {
-  heavy.test(`watches beside each other each get all, once and in order (seed ${seed})`, async () => {
-    const random = pcg32(BigInt(seed));
-    const draw = (count: number) => Math.floor(random() * count);
-    const oneOf = <Item>(items: readonly Item[]) => items[draw(items.length)]!;
-    const service = new FakeService();
-    using _ = spendBudget();
-    using stack = new DisposableStack();
-    const clients = Array.from({ length: 4 }, () => stack.use(new WatchingClient(service)));
-    const subjects: Subject[] = [];
-    for (let id = 0; id < 400; id++) {
-      const [action, client, subject] = [draw(6), oneOf(clients), oneOf(subjects)];
-      if (action === 0) {
-        const revision = Math.max(2, service.events.revision + 3 - draw(id + 5));
-        const watch = client.watch(id, { ...oneOf(RANGES), ...oneOf(KINDS), revision });
-        subjects.push({ id, client, watch, countAtCancel: null });
-      } else if (action === 1 && subject?.countAtCancel === null && draw(3) === 0) {
-        await service.host.scheduler.pause();
-        assert(subject.client.watches.cancel(subject.id));
-        subject.countAtCancel = received(subject).length;
-      } else if (action === 2 && client.isCongested) client.drain();
-      else if (action === 2) client.isCongested = true;
-      else if (action === 3) await service.host.scheduler.pause();
-      else await write(service, draw(3) === 0 ? "delete" : "put", oneOf(KEYS));
-    }
-    for (const client of clients) client.drain();
-    const all = subjects.map((each) =>
-      expected(service, each).slice(0, each.countAtCancel ?? Infinity)
-    );
-    // Watches of the same events may sleep as one.
-    const sessions = [...service.events.sessions] as WatchSession<string>[];
-    await turnsUntil(() =>
-      service.events.waitingCount === sessions.reduce((sum, { watches }) => sum + watches.size, 0)
-    );
-    await service.host.scheduler.pause();
-    assertEquals(subjects.map(received), all);
-  });
+  Deno.test(
+    `watches beside each other each get all, once and in order (seed ${seed})`,
+    heavy,
+    async () => {
+      const random = pcg32(BigInt(seed));
+      const draw = (count: number) => Math.floor(random() * count);
+      const oneOf = <Item>(items: readonly Item[]) => items[draw(items.length)]!;
+      const service = new FakeService();
+      using _ = spendBudget();
+      using stack = new DisposableStack();
+      const clients = Array.from({ length: 4 }, () => stack.use(new WatchingClient(service)));
+      const subjects: Subject[] = [];
+      for (let id = 0; id < 400; id++) {
+        const [action, client, subject] = [draw(6), oneOf(clients), oneOf(subjects)];
+        if (action === 0) {
+          const revision = Math.max(2, service.events.revision + 3 - draw(id + 5));
+          const watch = client.watch(id, { ...oneOf(RANGES), ...oneOf(KINDS), revision });
+          subjects.push({ id, client, watch, countAtCancel: null });
+        } else if (action === 1 && subject?.countAtCancel === null && draw(3) === 0) {
+          await service.host.scheduler.pause();
+          assert(subject.client.watches.cancel(subject.id));
+          subject.countAtCancel = received(subject).length;
+        } else if (action === 2 && client.isCongested) client.drain();
+        else if (action === 2) client.isCongested = true;
+        else if (action === 3) await service.host.scheduler.pause();
+        else await write(service, draw(3) === 0 ? "delete" : "put", oneOf(KEYS));
+      }
+      for (const client of clients) client.drain();
+      const all = subjects.map((each) =>
+        expected(service, each).slice(0, each.countAtCancel ?? Infinity)
+      );
+      // Watches of the same events may sleep as one.
+      const sessions = [...service.events.sessions] as WatchSession<string>[];
+      await turnsUntil(() =>
+        service.events.waitingCount === sessions.reduce((sum, { watches }) => sum + watches.size, 0)
+      );
+      await service.host.scheduler.pause();
+      assertEquals(subjects.map(received), all);
+    },
+  );
 }
 
 Deno.test("many watches that begin in one turn all get what comes next", async () => {

@@ -222,7 +222,7 @@ Deno.test("no slice of a message writes two large values", () => {
   assertEquals(versions, [[3, 2], [5, 4]]);
 });
 
-heavy.test("no bookmark tells of a revision whose message is still being made", async () => {
+Deno.test("no bookmark tells of a revision whose message is still being made", heavy, async () => {
   const { service } = appUnderTest();
   const revision = await deleteThousands(service);
   const clock = new ManualClock();

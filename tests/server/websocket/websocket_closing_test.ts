@@ -6,7 +6,7 @@ import { until } from "../../support/harness/until.ts";
 import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
 import { rawConnect, rawExchange } from "../../support/harness/protocols/raw_http.ts";
 import { RawSocket } from "./raw_socket.ts";
-import { type NodeUnderTest, rule, withNode } from "../ws_client.ts";
+import { type NodeUnderTest, withNode } from "../ws_client.ts";
 
 const HANDSHAKE = [
   "GET /v1/ws HTTP/1.1",
@@ -36,40 +36,42 @@ async function acceptedBy({ listener }: NodeUnderTest, request: string): Promise
   return text.slice(0, text.indexOf("\r\n\r\n") + 2);
 }
 
-rule("a socket gets the sub-protocol of the node if the client offers it", async (node) => {
-  const offers = [
-    "raftkv.v1",
-    "x,raftkv.v1",
-    "x, raftkv.v1",
-    "raftkv.v1 ,,x",
-    "raftkv.v1,raftkv.v1",
-  ];
-  for (const offer of offers) {
-    const head = await acceptedBy(node, handshake(`Sec-WebSocket-Protocol: ${offer}`));
+Deno.test("a socket gets the sub-protocol of the node if the client offers it", () =>
+  withNode(async (node) => {
+    const offers = [
+      "raftkv.v1",
+      "x,raftkv.v1",
+      "x, raftkv.v1",
+      "raftkv.v1 ,,x",
+      "raftkv.v1,raftkv.v1",
+    ];
+    for (const offer of offers) {
+      const head = await acceptedBy(node, handshake(`Sec-WebSocket-Protocol: ${offer}`));
+      assertStringIncludes(head, "HTTP/1.1 101 ");
+      assertStringIncludes(head, "\r\nSec-WebSocket-Protocol: raftkv.v1\r\n", offer);
+    }
+    const head = await acceptedBy(node, handshake("Upgrade: h2c, WebSocket"));
     assertStringIncludes(head, "HTTP/1.1 101 ");
-    assertStringIncludes(head, "\r\nSec-WebSocket-Protocol: raftkv.v1\r\n", offer);
-  }
-  const head = await acceptedBy(node, handshake("Upgrade: h2c, WebSocket"));
-  assertStringIncludes(head, "HTTP/1.1 101 ");
-  assertEquals(head.includes("Sec-WebSocket-Protocol"), false);
-});
+    assertEquals(head.includes("Sec-WebSocket-Protocol"), false);
+  }));
 
-rule("a request for a socket that the node cannot open fails with the reason", async (node) => {
-  const wrong = {
-    "Sec-WebSocket-Protocol: x": "Use raftkv.v1",
-    "Sec-WebSocket-Protocol: raftkv.v2, RAFTKV.V1": "Use raftkv.v1",
-    "Sec-WebSocket-Version: 8": "Sec-WebSocket-Version is 13",
-    "Sec-WebSocket-Key: x": "Sec-WebSocket-Key",
-  };
-  for (const [line, reason] of Object.entries(wrong)) {
-    const { status, text } = await rawExchange(node.listener.port, handshake(line));
-    assertEquals(status, 400, line);
-    assertStringIncludes(text, "\r\nsec-websocket-version: 13\r\n");
-    const { error } = JSON.parse(text.slice(text.indexOf("\r\n\r\n")));
-    assertEquals(error.code, "invalid_argument");
-    assertStringIncludes(error.message, reason);
-  }
-});
+Deno.test("a request for a socket that the node cannot open fails with the reason", () =>
+  withNode(async (node) => {
+    const wrong = {
+      "Sec-WebSocket-Protocol: x": "Use raftkv.v1",
+      "Sec-WebSocket-Protocol: raftkv.v2, RAFTKV.V1": "Use raftkv.v1",
+      "Sec-WebSocket-Version: 8": "Sec-WebSocket-Version is 13",
+      "Sec-WebSocket-Key: x": "Sec-WebSocket-Key",
+    };
+    for (const [line, reason] of Object.entries(wrong)) {
+      const { status, text } = await rawExchange(node.listener.port, handshake(line));
+      assertEquals(status, 400, line);
+      assertStringIncludes(text, "\r\nsec-websocket-version: 13\r\n");
+      const { error } = JSON.parse(text.slice(text.indexOf("\r\n\r\n")));
+      assertEquals(error.code, "invalid_argument");
+      assertStringIncludes(error.message, reason);
+    }
+  }));
 
 /** Each code of the document, and what makes the node close with it. */
 const CAUSES: Readonly<Record<string, (socket: RawSocket, node: NodeUnderTest) => unknown>> = {

@@ -3,7 +3,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { Incoming, type IncomingOptions } from "../../../server/websocket/incoming.ts";
 import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
-import { connect, resultOf, rule } from "../ws_client.ts";
+import { connect, resultOf, withNode } from "../ws_client.ts";
 import { ManualClock } from "../../support/host.ts";
 import { until } from "../../support/harness/until.ts";
 import { ByteBudget, HOLD_WAIT_MS_MAX } from "../../../server/flow/byte_budget.ts";
@@ -15,60 +15,67 @@ const LARGE = `[${"1,".repeat(400_000)}1]`;
 /** Frames of which a call within a call for each would be more than fits on a stack. */
 const FLOOD = 10_000;
 
-rule("frames are read in their order, however large one is", async ({ url, service }) => {
-  await using client = await connect(url);
-  client.send(`{"id":1,"op":"put","key":"large","value":${LARGE}}`);
-  client.send('{"id":2,"op":"put","key":"small","value":1}');
-  client.send(`{"id":3,"op":"put","key":"large","value":${LARGE.slice(0, -1)}}`);
-  client.send('{"id":4,"op":"put","key":"small","value":2}');
-  const answers = [await client.next(), await client.next(), await client.next()];
-  const last = await client.next();
-  assertEquals(resultOf(answers[0]!).revision, 2);
-  assertEquals(resultOf(answers[1]!).revision, 3);
-  assertEquals([answers[2]?.id, answers[2]?.error.code], [null, "invalid_json"]);
-  assertEquals(resultOf(last).revision, 4);
-  assertEquals(service.proposals.length, 3);
-});
+Deno.test("frames are read in their order, however large one is", () =>
+  withNode(async ({ url, service }) => {
+    await using client = await connect(url);
+    client.send(`{"id":1,"op":"put","key":"large","value":${LARGE}}`);
+    client.send('{"id":2,"op":"put","key":"small","value":1}');
+    client.send(`{"id":3,"op":"put","key":"large","value":${LARGE.slice(0, -1)}}`);
+    client.send('{"id":4,"op":"put","key":"small","value":2}');
+    const answers = [await client.next(), await client.next(), await client.next()];
+    const last = await client.next();
+    assertEquals(resultOf(answers[0]!).revision, 2);
+    assertEquals(resultOf(answers[1]!).revision, 3);
+    assertEquals([answers[2]?.id, answers[2]?.error.code], [null, "invalid_json"]);
+    assertEquals(resultOf(last).revision, 4);
+    assertEquals(service.proposals.length, 3);
+  }));
 
-rule("a request of too many parts is refused under its own id", async ({ url, service }) => {
-  await using client = await connect(url);
-  const many = `[${"{},".repeat(5_000)}{}]`;
-  client.send(
-    `[{"id":1,"op":"txn","success":${many}},{"id":2,"op":"put","key":"a","value":${many}}]`,
-  );
-  const [first, second] = [await client.next(), await client.next()];
-  assertEquals([first?.id, first?.error.code], [1, "too_many_operations"]);
-  assertEquals([second?.id, resultOf(second).key], [2, "a"]);
-  client.send(`{"id":3,"op":"put","key":"a","value":1,"x":${many}}`);
-  const third = await client.next();
-  assertEquals([third?.id, third?.error.code], [3, "invalid_body"]);
-  assertEquals(service.proposals.length, 1);
-});
+Deno.test("a request of too many parts is refused under its own id", () =>
+  withNode(async ({ url, service }) => {
+    await using client = await connect(url);
+    const many = `[${"{},".repeat(5_000)}{}]`;
+    client.send(
+      `[{"id":1,"op":"txn","success":${many}},{"id":2,"op":"put","key":"a","value":${many}}]`,
+    );
+    const [first, second] = [await client.next(), await client.next()];
+    assertEquals([first?.id, first?.error.code], [1, "too_many_operations"]);
+    assertEquals([second?.id, resultOf(second).key], [2, "a"]);
+    client.send(`{"id":3,"op":"put","key":"a","value":1,"x":${many}}`);
+    const third = await client.next();
+    assertEquals([third?.id, third?.error.code], [3, "invalid_body"]);
+    assertEquals(service.proposals.length, 1);
+  }));
 
-rule("many large writes at once are each answered, and the socket stays", async ({ url }) => {
-  await using client = await connect(url);
-  const ids = Array.from({ length: 12 }, (_, at) => at + 1);
-  for (const id of ids) client.send(`{"id":${id},"op":"put","key":"a","value":${LARGE}}`);
-  const answered: unknown[] = [];
-  for (const _ of ids) answered.push((await client.next())?.id);
-  assertEquals(answered.toSorted((a, b) => Number(a) - Number(b)), ids);
-}, { limits: { ...WEBSOCKET_LIMITS, requestBytesMax: 4_000_000 } });
+Deno.test("many large writes at once are each answered, and the socket stays", () =>
+  withNode(async ({ url }) => {
+    await using client = await connect(url);
+    const ids = Array.from({ length: 12 }, (_, at) => at + 1);
+    for (const id of ids) client.send(`{"id":${id},"op":"put","key":"a","value":${LARGE}}`);
+    const answered: unknown[] = [];
+    for (const _ of ids) answered.push((await client.next())?.id);
+    assertEquals(answered.toSorted((a, b) => Number(a) - Number(b)), ids);
+  }, { limits: { ...WEBSOCKET_LIMITS, requestBytesMax: 4_000_000 } }));
 
-rule("a client that sends faster than the node parses is slowed down", async ({ url }) => {
-  await using client = await connect(url);
-  for (let id = 0; id < 8; id++) client.send(`{"id":${id},"op":"put","key":"a","value":${LARGE}}`);
-  for (let id = 0; id < 8; id++) assertEquals((await client.next()).id, id);
-}, { limits: { ...WEBSOCKET_LIMITS, requestBytesMax: 1_000_000 } });
+Deno.test("a client that sends faster than the node parses is slowed down", () =>
+  withNode(async ({ url }) => {
+    await using client = await connect(url);
+    for (let id = 0; id < 8; id++) {
+      client.send(`{"id":${id},"op":"put","key":"a","value":${LARGE}}`);
+    }
+    for (let id = 0; id < 8; id++) assertEquals((await client.next()).id, id);
+  }, { limits: { ...WEBSOCKET_LIMITS, requestBytesMax: 1_000_000 } }));
 
-rule("a node without memory for a large frame serves small ones", async ({ url, service }) => {
-  service.budget = new ByteBudget(LARGE.length, systemHost.clock);
-  await using client = await connect(url);
-  client.send(`{"id":1,"op":"put","key":"a","value":${LARGE}}`);
-  assertEquals((await client.closed).code, 1013);
-  assert(service.budget.maybeTake(LARGE.length));
-  await using next = await connect(url);
-  resultOf(await next.ask({ op: "put", key: "a", value: 1 }));
-});
+Deno.test("a node without memory for a large frame serves small ones", () =>
+  withNode(async ({ url, service }) => {
+    service.budget = new ByteBudget(LARGE.length, systemHost.clock);
+    await using client = await connect(url);
+    client.send(`{"id":1,"op":"put","key":"a","value":${LARGE}}`);
+    assertEquals((await client.closed).code, 1013);
+    assert(service.budget.maybeTake(LARGE.length));
+    await using next = await connect(url);
+    resultOf(await next.ask({ op: "put", key: "a", value: 1 }));
+  }));
 
 function incomingWith(options: Partial<IncomingOptions>): Incoming {
   const handlers = {

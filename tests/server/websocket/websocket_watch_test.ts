@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
 import { RawSocket } from "./raw_socket.ts";
-import { type Client, connect, type Message, resultOf, rule } from "../ws_client.ts";
+import { type Client, connect, type Message, resultOf, withNode } from "../ws_client.ts";
 
 async function put(client: Client, key: string, value: unknown = 1): Promise<void> {
   const id = nextId++;
@@ -18,12 +18,13 @@ function rules(
   name: string,
   run: (of: { watcher: Client; writer: Client }) => Promise<void>,
 ): void {
-  rule(name, async ({ url }) => {
-    told = [];
-    await using watcher = await connect(url);
-    await using writer = await connect(url);
-    await run({ watcher, writer });
-  });
+  Deno.test(name, () =>
+    withNode(async ({ url }) => {
+      told = [];
+      await using watcher = await connect(url);
+      await using writer = await connect(url);
+      await run({ watcher, writer });
+    }));
 }
 
 rules("several watches of one socket tell each what it watches", async ({ watcher, writer }) => {
@@ -128,54 +129,57 @@ rules("only puts, or only deletions, if asked", async ({ watcher, writer }) => {
   }
 });
 
-rule("a watch that is not read holds no memory, misses nothing and catches up", async (subject) => {
-  const { url, connections } = subject;
-  await using writer = await connect(url);
-  // Read by hand: the runtime's own client would read ahead.
-  using raw = await RawSocket.open(url);
-  await raw.send({ id: 1, op: "watch", prefix: "", revision: 2 });
-  const count = 400;
-  const value = "v".repeat(65_536);
-  let mostBytes = 0;
-  for (let n = 0; n < count; n++) {
-    await put(writer, `k${n % 3}`, value);
-    mostBytes = Math.max(mostBytes, connections.unreadBytes);
-  }
-  // Of 25 MiB of events; the rest is still where it always was, in the past that is kept.
-  assert(mostBytes < 2_000_000, `${mostBytes} bytes`);
-  assertEquals(connections.watchCount, 1);
-  let next = 2;
-  for await (const message of raw.messages()) {
-    if (message.type !== "events") continue;
-    assertEquals(message.revision, next++);
-    if (next === count + 2) break;
-  }
-});
+Deno.test("a watch that is not read holds no memory, misses nothing and catches up", () =>
+  withNode(async (subject) => {
+    const { url, connections } = subject;
+    await using writer = await connect(url);
+    // Read by hand: the runtime's own client would read ahead.
+    using raw = await RawSocket.open(url);
+    await raw.send({ id: 1, op: "watch", prefix: "", revision: 2 });
+    const count = 400;
+    const value = "v".repeat(65_536);
+    let mostBytes = 0;
+    for (let n = 0; n < count; n++) {
+      await put(writer, `k${n % 3}`, value);
+      mostBytes = Math.max(mostBytes, connections.unreadBytes);
+    }
+    // Of 25 MiB of events; the rest is still where it always was, in the past that is kept.
+    assert(mostBytes < 2_000_000, `${mostBytes} bytes`);
+    assertEquals(connections.watchCount, 1);
+    let next = 2;
+    for await (const message of raw.messages()) {
+      if (message.type !== "events") continue;
+      assertEquals(message.revision, next++);
+      if (next === count + 2) break;
+    }
+  }));
 
-rule("a socket has so many watches and no more, also if they are asked for at once", async (of) => {
-  const { url, connections } = of;
-  await using client = await connect(url);
-  client.send([0, 1, 2, 9].map((id) => ({ id, op: "watch", key: "a" })));
-  const answers = new Map<number, Message>();
-  for (let count = 0; count < 4; count++) {
-    const answer = await client.next();
-    answers.set(answer.id, answer);
-  }
-  for (const id of [0, 1, 2]) resultOf(answers.get(id));
-  const { error } = answers.get(9);
-  assertEquals([error.code, error.retryable], ["overloaded", true]);
-  assertEquals(connections.watchCount, 3);
-}, { limits: { ...WEBSOCKET_LIMITS, watchesMax: 3 } });
+Deno.test("a socket has so many watches and no more, also if they are asked for at once", () =>
+  withNode(async (of) => {
+    const { url, connections } = of;
+    await using client = await connect(url);
+    client.send([0, 1, 2, 9].map((id) => ({ id, op: "watch", key: "a" })));
+    const answers = new Map<number, Message>();
+    for (let count = 0; count < 4; count++) {
+      const answer = await client.next();
+      answers.set(answer.id, answer);
+    }
+    for (const id of [0, 1, 2]) resultOf(answers.get(id));
+    const { error } = answers.get(9);
+    assertEquals([error.code, error.retryable], ["overloaded", true]);
+    assertEquals(connections.watchCount, 3);
+  }, { limits: { ...WEBSOCKET_LIMITS, watchesMax: 3 } }));
 
-rule("a client that leaves takes its watches along", async ({ url, connections }) => {
-  const client = await connect(url);
-  for (let id = 0; id < 20; id++) client.send({ id, op: "watch", key: "a" });
-  for (let id = 0; id < 20; id++) resultOf(await client.next());
-  await client[Symbol.asyncDispose]();
-  await using other = await connect(url);
-  while (connections.size > 1) await other.ask({ op: "ping" });
-  assertEquals(connections.watchCount, 0);
-});
+Deno.test("a client that leaves takes its watches along", () =>
+  withNode(async ({ url, connections }) => {
+    const client = await connect(url);
+    for (let id = 0; id < 20; id++) client.send({ id, op: "watch", key: "a" });
+    for (let id = 0; id < 20; id++) resultOf(await client.next());
+    await client[Symbol.asyncDispose]();
+    await using other = await connect(url);
+    while (connections.size > 1) await other.ask({ op: "ping" });
+    assertEquals(connections.watchCount, 0);
+  }));
 
 rules("a watch can be cancelled before it has begun", async ({ watcher, writer }) => {
   watcher.send([{ id: 1, op: "watch", prefix: "" }, { id: 2, op: "cancel", watch: 1 }]);

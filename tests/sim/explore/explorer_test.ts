@@ -14,18 +14,22 @@ const marks = new Map<Mark, number>();
 
 for (const start of Object.keys(INITIAL_STATES) as StartName[]) {
   const depth = DEPTHS[start];
-  heavy.test(`no ${depth} events break a rule, in any order: ${INITIAL_STATES[start]}`, () => {
-    const search = explorer(start, depth);
-    const { violation, ...report } = search.run();
-    assertEquals(violation && search.tell(violation.path).join("\n"), null);
-    assertEquals(report.depth, depth);
-    for (const [mark, count] of report.marks) marks.set(mark, (marks.get(mark) ?? 0) + count);
-    // Far fewer would mean that something that may happen does not.
-    assert(report.states > 4 ** depth / 4 && report.states > 10_000, JSON.stringify(report));
-  });
+  Deno.test(
+    `no ${depth} events break a rule, in any order: ${INITIAL_STATES[start]}`,
+    heavy,
+    () => {
+      const search = explorer(start, depth);
+      const { violation, ...report } = search.run();
+      assertEquals(violation && search.tell(violation.path).join("\n"), null);
+      assertEquals(report.depth, depth);
+      for (const [mark, count] of report.marks) marks.set(mark, (marks.get(mark) ?? 0) + count);
+      // Far fewer would mean that something that may happen does not.
+      assert(report.states > 4 ** depth / 4 && report.states > 10_000, JSON.stringify(report));
+    },
+  );
 }
 
-heavy.test("a search reaches the situations of all rules", () => {
+Deno.test("a search reaches the situations of all rules", heavy, () => {
   const missing = ([
     "a node is elected",
     "entries are cut from a log",

@@ -29,18 +29,22 @@ Deno.test("a history of the real state machine is accepted, with the log it came
   );
 });
 
-heavy.test("a history without unknown outcomes and leases needs no log to be accepted", () => {
-  fc.assert(
-    fc.property(plans(0), (plan) => {
-      const { history } = generateHistory({ ...plan, hasLeases: false });
-      const report = checkHistory({ history }, NO_MINIMUM);
-      assertEquals([report.findings, report.verdict], [[], "accepted"]);
-    }),
-    { numRuns: 200 },
-  );
-});
+Deno.test(
+  "a history without unknown outcomes and leases needs no log to be accepted",
+  heavy,
+  () => {
+    fc.assert(
+      fc.property(plans(0), (plan) => {
+        const { history } = generateHistory({ ...plan, hasLeases: false });
+        const report = checkHistory({ history }, NO_MINIMUM);
+        assertEquals([report.findings, report.verdict], [[], "accepted"]);
+      }),
+      { numRuns: 200 },
+    );
+  },
+);
 
-heavy.test("with the log, the search need not guess what became of unknown outcomes", () => {
+Deno.test("with the log, the search need not guess what became of unknown outcomes", heavy, () => {
   fc.assert(
     fc.property(plans(0.6), (plan) => {
       const { history, journal } = generateHistory({ ...plan, operations: 80 });
@@ -51,13 +55,17 @@ heavy.test("with the log, the search need not guess what became of unknown outco
   );
 });
 
-heavy.test("without a log, what a request without an answer may explain is undecided, and never refused", () => {
-  fc.assert(
-    fc.property(plans(0.4), (plan) => {
-      const { history } = generateHistory({ ...plan, hasLeases: false });
-      const { findings } = checkHistory({ history }, NO_MINIMUM);
-      assertEquals(findings, []);
-    }),
-    { numRuns: 300 },
-  );
-});
+Deno.test(
+  "without a log, what a request without an answer may explain is undecided, and never refused",
+  heavy,
+  () => {
+    fc.assert(
+      fc.property(plans(0.4), (plan) => {
+        const { history } = generateHistory({ ...plan, hasLeases: false });
+        const { findings } = checkHistory({ history }, NO_MINIMUM);
+        assertEquals(findings, []);
+      }),
+      { numRuns: 300 },
+    );
+  },
+);

@@ -112,21 +112,25 @@ function isExplanation(order: readonly Register[]): boolean {
   });
 }
 
-heavy.test("the search agrees with trying every order, on every history of up to three operations", () => {
-  const seen = { linearizable: 0, refused: 0 };
-  for (let count = 1; count <= 3; count++) {
-    for (const moments of interleavings(count)) {
-      for (let number = 0; number < CASES.length ** count; number++) {
-        const cases = Array.from(
-          { length: count },
-          (_, place) => Math.floor(number / CASES.length ** place) % CASES.length,
-        );
-        seen[agree(historyOf(moments, cases)) ? "linearizable" : "refused"]++;
+Deno.test(
+  "the search agrees with trying every order, on every history of up to three operations",
+  heavy,
+  () => {
+    const seen = { linearizable: 0, refused: 0 };
+    for (let count = 1; count <= 3; count++) {
+      for (const moments of interleavings(count)) {
+        for (let number = 0; number < CASES.length ** count; number++) {
+          const cases = Array.from(
+            { length: count },
+            (_, place) => Math.floor(number / CASES.length ** place) % CASES.length,
+          );
+          seen[agree(historyOf(moments, cases)) ? "linearizable" : "refused"]++;
+        }
       }
     }
-  }
-  assert(seen.linearizable > 3_000 && seen.refused > 3_000, JSON.stringify(seen));
-});
+    assert(seen.linearizable > 3_000 && seen.refused > 3_000, JSON.stringify(seen));
+  },
+);
 
 Deno.test("the search agrees with trying every order, on a sample of histories of four to six", () => {
   const random = pcg32(4);

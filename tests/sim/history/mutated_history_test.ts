@@ -149,7 +149,7 @@ const MUTATIONS: Readonly<Record<string, Mutate>> = {
 };
 
 for (const [what, mutate] of Object.entries(MUTATIONS)) {
-  heavy.test(`a history is refused with ${what}`, () => {
+  Deno.test(`a history is refused with ${what}`, heavy, () => {
     let mutated = 0;
     fc.assert(
       fc.property(fc.nat(), fc.integer({ min: 1, max: 4 }), (seed, clients) => {

@@ -75,7 +75,7 @@ Deno.test("a watch that is told everything once and in order is accepted", () =>
 });
 
 for (const [what, mutate] of Object.entries(MUTATIONS)) {
-  heavy.test(`a watch is refused that ${what}`, () => {
+  Deno.test(`a watch is refused that ${what}`, heavy, () => {
     forAll((generated, random) => {
       const watch = watchOf(generated.machine, random);
       const messages = mutate(watch.messages, random);

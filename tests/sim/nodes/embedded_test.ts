@@ -14,71 +14,79 @@ const ROUND_TRIP_MS = 20;
 /** The node delivers a response with this value in a later turn. */
 const LONG_VALUE = "x".repeat(5_000);
 
-heavy.test("direct writes count once and direct reads see them, while the leader dies", () =>
-  withThreeNodes(async (site, { operator }) => {
-    const leader = site.leader!;
-    let acknowledged = 0;
-    let served = 0;
-    const followers = [...site.members].filter((member) => member !== leader);
-    const programs = await Promise.all(followers.map(async ({ run, url }) => {
-      const program = { ...operator.programFor([url]), process: run!.process, timeoutMs: 20_000 };
-      const direct = directChannel(async (request) => {
-        const response = await run!.node!.api.sendDirect!(request);
-        if (response !== null) served++;
-        return response;
-      });
-      const options = { ...connectOptionsOf(program), direct };
-      const [kv, database] = [connect(options), await openKv(options)];
-      const counts = async () => [
-        Number((await kv.get("n"))!.value),
-        Number((await database.get<KvU64>(["n"])).value!.value),
-      ];
-      await kv.put("long", LONG_VALUE);
-      for (let round = 0; round < ROUNDS; round++) {
-        await Promise.all([kv.increment("n"), database.atomic().sum(["n"], 1n).commit()]);
-        const least = ++acknowledged;
-        if (least === ROUNDS) leader.run!.crash({ isPowerCut: true });
-        assertGreaterOrEqual(Math.min(...await counts()), least);
-        assertEquals((await kv.get("long"))?.value, LONG_VALUE);
-      }
-      return counts;
-    }));
-    for (const counts of programs) assertEquals(await counts(), [2 * ROUNDS, 2 * ROUNDS]);
-    assertGreaterOrEqual(served, 8 * ROUNDS);
-  }));
+Deno.test(
+  "direct writes count once and direct reads see them, while the leader dies",
+  heavy,
+  () =>
+    withThreeNodes(async (site, { operator }) => {
+      const leader = site.leader!;
+      let acknowledged = 0;
+      let served = 0;
+      const followers = [...site.members].filter((member) => member !== leader);
+      const programs = await Promise.all(followers.map(async ({ run, url }) => {
+        const program = { ...operator.programFor([url]), process: run!.process, timeoutMs: 20_000 };
+        const direct = directChannel(async (request) => {
+          const response = await run!.node!.api.sendDirect!(request);
+          if (response !== null) served++;
+          return response;
+        });
+        const options = { ...connectOptionsOf(program), direct };
+        const [kv, database] = [connect(options), await openKv(options)];
+        const counts = async () => [
+          Number((await kv.get("n"))!.value),
+          Number((await database.get<KvU64>(["n"])).value!.value),
+        ];
+        await kv.put("long", LONG_VALUE);
+        for (let round = 0; round < ROUNDS; round++) {
+          await Promise.all([kv.increment("n"), database.atomic().sum(["n"], 1n).commit()]);
+          const least = ++acknowledged;
+          if (least === ROUNDS) leader.run!.crash({ isPowerCut: true });
+          assertGreaterOrEqual(Math.min(...await counts()), least);
+          assertEquals((await kv.get("long"))?.value, LONG_VALUE);
+        }
+        return counts;
+      }));
+      for (const counts of programs) assertEquals(await counts(), [2 * ROUNDS, 2 * ROUNDS]);
+      assertGreaterOrEqual(served, 8 * ROUNDS);
+    }),
+);
 
 for (const role of ["leader", "follower"]) {
-  heavy.test(`a slow ${role}'s own writes of one key keep their order, and share commits`, () =>
-    withThreeNodes(async (site, { operator }) => {
-      const member = [...site.members].find((each) =>
-        (each === site.leader) === (role === "leader")
-      )!;
-      const { node, process } = member.run!;
-      const program = { ...operator.programFor([member.url]), process, timeoutMs: 20_000 };
-      const options = {
-        ...connectOptionsOf(program),
-        discover: false,
-        webSocket: false as const,
-        direct: directChannel(node!.api.sendDirect!),
-        inOrder: writeOrder(node!.api.ownWrites!),
-      };
-      const [kv, database] = [connect(options), await openKv(options)];
-      const writers = [
-        async (value: string) => (await kv.put("key", value)).revision,
-        async (value: string) =>
-          parseInt((await database.set(["key"], value)).versionstamp.slice(0, 16), 16),
-      ];
-      for (const write of writers) {
-        const writeAll = (sizes: readonly number[]) =>
-          Promise.all(sizes.map((size) => write("x".repeat(size))));
-        await write("");
-        const startMs = options.timers!.nowMs();
-        await writeAll(Array(50).fill(10));
-        assertLess(options.timers!.nowMs() - startMs, 10 * ROUND_TRIP_MS);
-        member.slowDown(20);
-        const revisions = await writeAll([200_000, 10, 40_000, 10, 20_000, 10, 6_000, 10]);
-        assertEquals(revisions, revisions.toSorted((a, b) => a - b));
-        member.slowDown(1);
-      }
-    }, { latencyMs: ROUND_TRIP_MS / 2 }));
+  Deno.test(
+    `a slow ${role}'s own writes of one key keep their order, and share commits`,
+    heavy,
+    () =>
+      withThreeNodes(async (site, { operator }) => {
+        const member = [...site.members].find((each) =>
+          (each === site.leader) === (role === "leader")
+        )!;
+        const { node, process } = member.run!;
+        const program = { ...operator.programFor([member.url]), process, timeoutMs: 20_000 };
+        const options = {
+          ...connectOptionsOf(program),
+          discover: false,
+          webSocket: false as const,
+          direct: directChannel(node!.api.sendDirect!),
+          inOrder: writeOrder(node!.api.ownWrites!),
+        };
+        const [kv, database] = [connect(options), await openKv(options)];
+        const writers = [
+          async (value: string) => (await kv.put("key", value)).revision,
+          async (value: string) =>
+            parseInt((await database.set(["key"], value)).versionstamp.slice(0, 16), 16),
+        ];
+        for (const write of writers) {
+          const writeAll = (sizes: readonly number[]) =>
+            Promise.all(sizes.map((size) => write("x".repeat(size))));
+          await write("");
+          const startMs = options.timers!.nowMs();
+          await writeAll(Array(50).fill(10));
+          assertLess(options.timers!.nowMs() - startMs, 10 * ROUND_TRIP_MS);
+          member.slowDown(20);
+          const revisions = await writeAll([200_000, 10, 40_000, 10, 20_000, 10, 6_000, 10]);
+          assertEquals(revisions, revisions.toSorted((a, b) => a - b));
+          member.slowDown(1);
+        }
+      }, { latencyMs: ROUND_TRIP_MS / 2 }),
+  );
 }

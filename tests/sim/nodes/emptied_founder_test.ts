@@ -8,55 +8,63 @@ import { heavy } from "../../support/heavy.ts";
 import { withMachines } from "./three_nodes.ts";
 
 // [M-10]
-heavy.test("a member without entries elects no leader with an emptied founder that it has met", () =>
-  withMachines((site, storm) =>
-    storm.finish("emptied founder", async (job) => {
-      const { world, network } = site;
-      const { operator } = job;
-      const [keeper, emptied, behind] = [...site.members] as [Machine, Machine, Machine];
-      const isolate = ({ address }: Machine) => {
+Deno.test(
+  "a member without entries elects no leader with an emptied founder that it has met",
+  heavy,
+  () =>
+    withMachines((site, storm) =>
+      storm.finish("emptied founder", async (job) => {
+        const { world, network } = site;
+        const { operator } = job;
+        const [keeper, emptied, behind] = [...site.members] as [Machine, Machine, Machine];
+        const isolate = ({ address }: Machine) => {
+          network.cuts.clear();
+          network.cuts.add((...ends) => ends.includes(address));
+        };
+        for (const machine of site.members) machine.start();
+        await job.until("the links", () => behind.run?.peers.size === 2);
+        isolate(behind);
+        await job.retry("a write", () => operator.command((kv) => kv.put("key", "acknowledged")));
+        await job.until("the end of the links", () => behind.run!.peers.size === 0);
+
+        isolate(keeper);
+        loseData(job, emptied);
+        emptied.hasOldSettings = true;
+        emptied.start();
+        assertFalse(await world.until(() => !!behind.run!.status!.leaderId, SERVING_MS_MAX));
+
         network.cuts.clear();
-        network.cuts.add((...ends) => ends.includes(address));
-      };
-      for (const machine of site.members) machine.start();
-      await job.until("the links", () => behind.run?.peers.size === 2);
-      isolate(behind);
-      await job.retry("a write", () => operator.command((kv) => kv.put("key", "acknowledged")));
-      await job.until("the end of the links", () => behind.run!.peers.size === 0);
+        await job.until("the exit of the emptied founder", () => emptied.hasFailed);
+        const entry = await job.retry("a read", () => operator.command((kv) => kv.get("key")));
+        assertEquals(entry?.value, "acknowledged");
+      }), { founders: 3, joiners: 0, heals: false }),
+);
 
-      isolate(keeper);
-      loseData(job, emptied);
-      emptied.hasOldSettings = true;
-      emptied.start();
-      assertFalse(await world.until(() => !!behind.run!.status!.leaderId, SERVING_MS_MAX));
+Deno.test(
+  "a member follows an emptied founder that a majority has elected",
+  heavy,
+  () =>
+    withMachines((site, storm) =>
+      storm.finish("emptied founder", async (job) => {
+        const { world, network } = site;
+        const [witness, emptied, late] = [...site.members] as [Machine, Machine, Machine];
+        witness.start();
+        emptied.start();
+        await job.until("the link", () => witness.run?.peers.size === 1);
+        loseData(job, emptied);
+        emptied.start();
+        const lines: string[] = [];
+        world.trace.onLine = (line) => lines.push(line);
+        await world.sleep(SERVING_MS_MAX);
+        assert(lines.some((line) => line.includes("other_incarnation")));
+        assertEquals(lines.filter((line) => line.includes("peer_up")), []);
 
-      network.cuts.clear();
-      await job.until("the exit of the emptied founder", () => emptied.hasFailed);
-      const entry = await job.retry("a read", () => operator.command((kv) => kv.get("key")));
-      assertEquals(entry?.value, "acknowledged");
-    }), { founders: 3, joiners: 0, heals: false }));
-
-heavy.test("a member follows an emptied founder that a majority has elected", () =>
-  withMachines((site, storm) =>
-    storm.finish("emptied founder", async (job) => {
-      const { world, network } = site;
-      const [witness, emptied, late] = [...site.members] as [Machine, Machine, Machine];
-      witness.start();
-      emptied.start();
-      await job.until("the link", () => witness.run?.peers.size === 1);
-      loseData(job, emptied);
-      emptied.start();
-      const lines: string[] = [];
-      world.trace.onLine = (line) => lines.push(line);
-      await world.sleep(SERVING_MS_MAX);
-      assert(lines.some((line) => line.includes("other_incarnation")));
-      assertEquals(lines.filter((line) => line.includes("peer_up")), []);
-
-      network.cuts.add((...ends) => ends.includes(witness.address));
-      late.start();
-      await job.ready(late);
-      await job.retry("the transfer", () => job.operator.command((kv) => kv.moveLeader("n2")));
-      network.cuts.clear();
-      await job.ready(witness);
-      assertEquals(witness.run!.status!.leaderId, "n2");
-    }), { founders: 3, joiners: 0, heals: false }));
+        network.cuts.add((...ends) => ends.includes(witness.address));
+        late.start();
+        await job.ready(late);
+        await job.retry("the transfer", () => job.operator.command((kv) => kv.moveLeader("n2")));
+        network.cuts.clear();
+        await job.ready(witness);
+        assertEquals(witness.run!.status!.leaderId, "n2");
+      }), { founders: 3, joiners: 0, heals: false }),
+);

@@ -25,7 +25,7 @@ function stopOnFailingDisk(
   ]);
 }
 
-heavy.test("a leader whose disk fails while it hands over ends with that error", async () => {
+Deno.test("a leader whose disk fails while it hands over ends with that error", heavy, async () => {
   for (const soundSyncs of [0, 1]) {
     await withThreeNodes(async (site) => {
       assertStringIncludes(await stopOnFailingDisk(site, site.leader!, { soundSyncs }), IO_ERROR);
@@ -39,29 +39,37 @@ Deno.test("a follower that cannot record its state at its stop ends with that er
     assertStringIncludes(await stopOnFailingDisk(site, follower), IO_ERROR);
   }));
 
-heavy.test("a member catches up with an idle leader whose snapshot is damaged", () =>
-  withThreeNodes(async ({ world }, storm) => {
-    await storm.finish(ROTTEN_SNAPSHOT.name, ROTTEN_SNAPSHOT.run);
-    assert(world.marks.count("a leader replaces its damaged snapshot") > 0);
-  }));
+Deno.test(
+  "a member catches up with an idle leader whose snapshot is damaged",
+  heavy,
+  () =>
+    withThreeNodes(async ({ world }, storm) => {
+      await storm.finish(ROTTEN_SNAPSHOT.name, ROTTEN_SNAPSHOT.run);
+      assert(world.marks.count("a leader replaces its damaged snapshot") > 0);
+    }),
+);
 
-heavy.test("a member that has joined gets a snapshot, although damage took its list of members", () =>
-  withThreeNodes(({ members }, storm) =>
-    storm.finish("damage", async (job) => {
-      const joiner = [...members].at(-1)!;
-      const curl = job.operator.curl(joiner);
-      for (let count = 0; count < 4; count++) {
-        await curl.put("filler", "x".repeat(20_000));
-        await curl.request("POST", "/v1/snapshot");
-      }
-      await joiner.stop();
-      const { files } = joiner.drive;
-      for (const name of files.fileNames(DATA).filter((each) => each.endsWith(".bin"))) {
-        files.writeFile(DATA, { name, bytes: files.readFile(DATA, name).slice(0, -1) });
-      }
-      joiner.past.ledger!.wasDamaged = true;
-      joiner.start();
-      await job.ready(joiner);
-      assertEquals(joiner.run!.installs, 1);
-    })
-  ));
+Deno.test(
+  "a member that has joined gets a snapshot, although damage took its list of members",
+  heavy,
+  () =>
+    withThreeNodes(({ members }, storm) =>
+      storm.finish("damage", async (job) => {
+        const joiner = [...members].at(-1)!;
+        const curl = job.operator.curl(joiner);
+        for (let count = 0; count < 4; count++) {
+          await curl.put("filler", "x".repeat(20_000));
+          await curl.request("POST", "/v1/snapshot");
+        }
+        await joiner.stop();
+        const { files } = joiner.drive;
+        for (const name of files.fileNames(DATA).filter((each) => each.endsWith(".bin"))) {
+          files.writeFile(DATA, { name, bytes: files.readFile(DATA, name).slice(0, -1) });
+        }
+        joiner.past.ledger!.wasDamaged = true;
+        joiner.start();
+        await job.ready(joiner);
+        assertEquals(joiner.run!.installs, 1);
+      })
+    ),
+);

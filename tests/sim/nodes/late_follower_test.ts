@@ -7,28 +7,32 @@ import type { Cut } from "../../../sim/nodes/world/network.ts";
 import { withThreeNodes } from "./three_nodes.ts";
 import { heavy } from "../../support/heavy.ts";
 
-heavy.test("a follower waits for a revision that is on its way, and refuses one that is not", () =>
-  withThreeNodes(async ({ world, network, leader, members }, { operator }) => {
-    const follower = [...members].find((machine) => machine !== leader)!;
-    const reads = {
-      range: (range: object) => range,
-      txn: (range: object) => ({ success: [{ request_range: range }] }),
-    };
-    for (const [method, bodyOf] of Object.entries(reads)) {
-      const readAt = (revision: number) => {
-        const body = bodyOf({ key: btoa("k"), revision, serializable: true });
-        return orFailure(operator.curl(follower).request("POST", `/v3/kv/${method}`, body));
+Deno.test(
+  "a follower waits for a revision that is on its way, and refuses one that is not",
+  heavy,
+  () =>
+    withThreeNodes(async ({ world, network, leader, members }, { operator }) => {
+      const follower = [...members].find((machine) => machine !== leader)!;
+      const reads = {
+        range: (range: object) => range,
+        txn: (range: object) => ({ success: [{ request_range: range }] }),
       };
-      const cut: Cut = (from, to) => from === leader!.address && to === follower.address;
-      network.cuts.add(cut);
-      const revision = await operator.curl(leader!).put("k", method);
-      const reading = readAt(revision);
-      await world.sleep(100);
-      assertEquals(follower.run!.status!.revision, revision - 1);
-      network.cuts.delete(cut);
-      assertStringIncludes(JSON.stringify(await reading), btoa(method));
-      const startMs = world.nowMs;
-      assertInstanceOf(await readAt(revision + 1), Failure);
-      assertLess(world.nowMs - startMs, 600);
-    }
-  }));
+      for (const [method, bodyOf] of Object.entries(reads)) {
+        const readAt = (revision: number) => {
+          const body = bodyOf({ key: btoa("k"), revision, serializable: true });
+          return orFailure(operator.curl(follower).request("POST", `/v3/kv/${method}`, body));
+        };
+        const cut: Cut = (from, to) => from === leader!.address && to === follower.address;
+        network.cuts.add(cut);
+        const revision = await operator.curl(leader!).put("k", method);
+        const reading = readAt(revision);
+        await world.sleep(100);
+        assertEquals(follower.run!.status!.revision, revision - 1);
+        network.cuts.delete(cut);
+        assertStringIncludes(JSON.stringify(await reading), btoa(method));
+        const startMs = world.nowMs;
+        assertInstanceOf(await readAt(revision + 1), Failure);
+        assertLess(world.nowMs - startMs, 600);
+      }
+    }),
+);

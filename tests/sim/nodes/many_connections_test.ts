@@ -11,26 +11,30 @@ import { withThreeNodes } from "./three_nodes.ts";
 const WRITERS = 3 * POLL_COST / ADMISSION_COST_MIN;
 const WRITES = 8;
 
-slow.test("while reads wait for their turn, each write is applied once, and leases and leader stay", () =>
-  withThreeNodes(async (site, { operator }) => {
-    const leader = site.leader!;
-    const { term } = site.store;
-    const program = operator.programFor([leader.url], 60_000);
-    await using holders = new AsyncDisposableStack();
-    const leases = await Promise.all(
-      (["HTTP", "WebSocket"] as const).map((transport) =>
-        holders.use(connect(connectOptionsOf(program, transport))).lease({ ttl: 5 })
-      ),
-    );
+Deno.test(
+  "[system] while reads wait for their turn, each write is applied once, and leases and leader stay",
+  slow,
+  () =>
+    withThreeNodes(async (site, { operator }) => {
+      const leader = site.leader!;
+      const { term } = site.store;
+      const program = operator.programFor([leader.url], 60_000);
+      await using holders = new AsyncDisposableStack();
+      const leases = await Promise.all(
+        (["HTTP", "WebSocket"] as const).map((transport) =>
+          holders.use(connect(connectOptionsOf(program, transport))).lease({ ttl: 5 })
+        ),
+      );
 
-    leader.slowDown(125);
-    const entries = await Promise.all(Array.from({ length: WRITERS }, async (_, number) => {
-      const writer = new EtcdClient(program);
-      for (let value = 1; value <= WRITES; value++) await writer.put(`writer/${number}`, value);
-      return await writer.get(`writer/${number}`);
-    }));
+      leader.slowDown(125);
+      const entries = await Promise.all(Array.from({ length: WRITERS }, async (_, number) => {
+        const writer = new EtcdClient(program);
+        for (let value = 1; value <= WRITES; value++) await writer.put(`writer/${number}`, value);
+        return await writer.get(`writer/${number}`);
+      }));
 
-    assertEquals(entries.map((entry) => entry?.version), entries.map(() => WRITES));
-    assertEquals(leases.map(({ signal }) => signal.aborted), [false, false]);
-    assertEquals(site.store.term, term);
-  }, { snapshotLogBytes: 2 ** 24, segmentBytes: 2 ** 24, workMs: 0.002 }));
+      assertEquals(entries.map((entry) => entry?.version), entries.map(() => WRITES));
+      assertEquals(leases.map(({ signal }) => signal.aborted), [false, false]);
+      assertEquals(site.store.term, term);
+    }, { snapshotLogBytes: 2 ** 24, segmentBytes: 2 ** 24, workMs: 0.002 }),
+);

@@ -12,39 +12,43 @@ import { withThreeNodes } from "./three_nodes.ts";
 const KEY = "data/key";
 
 for (const role of ["follower", "leader"]) {
-  heavy.test(`a ${role} that is cut off serves no old value, on any transport`, () =>
-    withThreeNodes(async (site) => {
-      const load = new VirtualLoad(site, "first");
-      const alone = [...site.members].find(({ run }) => run?.status?.role === role);
-      assert(alone !== undefined);
-      const others = [...site.members].filter((member) => member !== alone);
-      const options = { discover: false, timeoutMs: 5_000 };
-      const writers = (["native", "denoKv"] as const).map((protocol) =>
-        load.createUser({ ...options, protocol, endpoints: others.map(({ url }) => url) })
-      );
-      const readers = READ_PATHS.map((path) =>
-        load.createUser({ ...options, ...path, endpoints: [alone.url] })
-      );
-      const write = (value: number) =>
-        Promise.all(writers.map(({ client }) => client.put(KEY, value)));
-      const assertAllRead = async (expected: number | "unavailable") => {
-        const seen = await Promise.all(readers.map(async ({ name, client }) => {
-          const found = await orFailure(client.get(KEY));
-          if (!(found instanceof Failure)) return [name, found?.value];
-          return [name, UNAVAILABLE.has(found.code) ? "unavailable" : found.code];
-        }));
-        assertEquals(seen, readers.map(({ name }) => [name, expected]));
-      };
+  Deno.test(
+    `a ${role} that is cut off serves no old value, on any transport`,
+    heavy,
+    () =>
+      withThreeNodes(async (site) => {
+        const load = new VirtualLoad(site, "first");
+        const alone = [...site.members].find(({ run }) => run?.status?.role === role);
+        assert(alone !== undefined);
+        const others = [...site.members].filter((member) => member !== alone);
+        const options = { discover: false, timeoutMs: 5_000 };
+        const writers = (["native", "denoKv"] as const).map((protocol) =>
+          load.createUser({ ...options, protocol, endpoints: others.map(({ url }) => url) })
+        );
+        const readers = READ_PATHS.map((path) =>
+          load.createUser({ ...options, ...path, endpoints: [alone.url] })
+        );
+        const write = (value: number) =>
+          Promise.all(writers.map(({ client }) => client.put(KEY, value)));
+        const assertAllRead = async (expected: number | "unavailable") => {
+          const seen = await Promise.all(readers.map(async ({ name, client }) => {
+            const found = await orFailure(client.get(KEY));
+            if (!(found instanceof Failure)) return [name, found?.value];
+            return [name, UNAVAILABLE.has(found.code) ? "unavailable" : found.code];
+          }));
+          assertEquals(seen, readers.map(({ name }) => [name, expected]));
+        };
 
-      await write(1);
-      await assertAllRead(1);
-      site.network.cuts.add((...ends) =>
-        ends.includes(alone.address) && others.some(({ address }) => ends.includes(address))
-      );
-      await write(2);
-      await assertAllRead("unavailable");
-      site.network.cuts.clear();
-      assert(await site.world.until(() => alone.run?.status?.leaderId !== null, 60_000));
-      await assertAllRead(2);
-    }));
+        await write(1);
+        await assertAllRead(1);
+        site.network.cuts.add((...ends) =>
+          ends.includes(alone.address) && others.some(({ address }) => ends.includes(address))
+        );
+        await write(2);
+        await assertAllRead("unavailable");
+        site.network.cuts.clear();
+        assert(await site.world.until(() => alone.run?.status?.leaderId !== null, 60_000));
+        await assertAllRead(2);
+      }),
+  );
 }

@@ -9,47 +9,63 @@ import { withThreeNodes } from "./three_nodes.ts";
 
 const USUAL_SIZES = { segmentBytes: LIMITS.segmentBytesMax, snapshotLogBytes: 2 ** 24 };
 
-slow.test("a flood of writes costs no lease and no term, and is served in part", () =>
-  withThreeNodes(async (_, { operator }) => {
-    const outcomes = await checkFlood(operator);
-    assertGreater(outcomes.applied, 0);
-  }, USUAL_SIZES));
+Deno.test(
+  "[system] a flood of writes costs no lease and no term, and is served in part",
+  slow,
+  () =>
+    withThreeNodes(async (_, { operator }) => {
+      const outcomes = await checkFlood(operator);
+      assertGreater(outcomes.applied, 0);
+    }, USUAL_SIZES),
+);
 
-slow.test("a burst of 2,000 writes at a follower succeeds on disks whose syncs take 400 ms", () =>
-  withThreeNodes(async ({ members, leader }, { operator }) => {
-    const { url } = [...members].find((machine) => machine !== leader)!;
-    const clients = Array.from(
-      { length: 30 },
-      () => new EtcdClient(operator.programFor([url], 5_000)),
-    );
-    for (const { drive } of members) drive.syncMs = 400;
-    const writes = Array.from(
-      { length: 2_000 },
-      (_, at) => clients[at % 30]!.put("liveness/k", at),
-    );
-    assertEquals(new Set(await Promise.all(writes)).size, 2_000);
-  }, { ...USUAL_SIZES, workMs: 0.05 }));
+Deno.test(
+  "[system] a burst of 2,000 writes at a follower succeeds on disks whose syncs take 400 ms",
+  slow,
+  () =>
+    withThreeNodes(async ({ members, leader }, { operator }) => {
+      const { url } = [...members].find((machine) => machine !== leader)!;
+      const clients = Array.from(
+        { length: 30 },
+        () => new EtcdClient(operator.programFor([url], 5_000)),
+      );
+      for (const { drive } of members) drive.syncMs = 400;
+      const writes = Array.from(
+        { length: 2_000 },
+        (_, at) => clients[at % 30]!.put("liveness/k", at),
+      );
+      assertEquals(new Set(await Promise.all(writes)).size, 2_000);
+    }, { ...USUAL_SIZES, workMs: 0.05 }),
+);
 
-slow.test("a burst of 6,000 writes succeeds in order at a round trip of 200 ms", () =>
-  withThreeNodes(async ({ members, leader, network }, { operator }) => {
-    const { url } = [...members].find((machine) => machine !== leader)!;
-    for (const { address } of members) network.delaysMs.set(address, 50);
-    await Promise.all(Array.from({ length: 50 }, async () => {
-      const client = new EtcdClient(operator.programFor([url], 5_000));
-      const writes = Array.from({ length: 120 }, (_, at) => client.put("liveness/k", at));
-      const revisions = await Promise.all(writes);
-      assertEquals(revisions, revisions.toSorted((a, b) => a - b));
-    }));
-  }, { ...USUAL_SIZES, workMs: 0.02 }));
+Deno.test(
+  "[system] a burst of 6,000 writes succeeds in order at a round trip of 200 ms",
+  slow,
+  () =>
+    withThreeNodes(async ({ members, leader, network }, { operator }) => {
+      const { url } = [...members].find((machine) => machine !== leader)!;
+      for (const { address } of members) network.delaysMs.set(address, 50);
+      await Promise.all(Array.from({ length: 50 }, async () => {
+        const client = new EtcdClient(operator.programFor([url], 5_000));
+        const writes = Array.from({ length: 120 }, (_, at) => client.put("liveness/k", at));
+        const revisions = await Promise.all(writes);
+        assertEquals(revisions, revisions.toSorted((a, b) => a - b));
+      }));
+    }, { ...USUAL_SIZES, workMs: 0.02 }),
+);
 
-slow.test("a burst succeeds with a tenth of its time to spare", () =>
-  withThreeNodes(async ({ members, leader, network, world }, { operator }) => {
-    for (const { address } of members) network.delaysMs.set(address, 50);
-    const burst = (timeoutMs: number) => {
-      const client = new EtcdClient(operator.programFor([leader!.url], timeoutMs));
-      return Promise.all(Array.from({ length: 2_000 }, (_, at) => client.put("liveness/k", at)));
-    };
-    const startMs = world.nowMs;
-    await burst(60_000);
-    assertEquals(new Set(await burst(Math.ceil(1.1 * (world.nowMs - startMs)))).size, 2_000);
-  }, { ...USUAL_SIZES, workMs: 0.002 }));
+Deno.test(
+  "[system] a burst succeeds with a tenth of its time to spare",
+  slow,
+  () =>
+    withThreeNodes(async ({ members, leader, network, world }, { operator }) => {
+      for (const { address } of members) network.delaysMs.set(address, 50);
+      const burst = (timeoutMs: number) => {
+        const client = new EtcdClient(operator.programFor([leader!.url], timeoutMs));
+        return Promise.all(Array.from({ length: 2_000 }, (_, at) => client.put("liveness/k", at)));
+      };
+      const startMs = world.nowMs;
+      await burst(60_000);
+      assertEquals(new Set(await burst(Math.ceil(1.1 * (world.nowMs - startMs)))).size, 2_000);
+    }, { ...USUAL_SIZES, workMs: 0.002 }),
+);

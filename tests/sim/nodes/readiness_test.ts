@@ -11,27 +11,31 @@ async function readinessOf(operator: Operator, machine: Machine): Promise<string
   return reason ?? status;
 }
 
-heavy.test("/readyz waits out an election, and fails at once if the lack of a leader lasts", () =>
-  withThreeNodes(async ({ world, members, leader }, { operator }) => {
-    const [probed, other] = [...members].filter((each) => each !== leader) as [Machine, Machine];
-    const assertFailsAtOnce = async () => {
-      const startMs = world.nowMs;
-      assertEquals(await readinessOf(operator, probed), "no_leader");
-      assertLess(world.nowMs - startMs, 100);
-    };
-    for (const { drive } of members) drive.extraMs = 100;
-    const stopped = leader!.stop();
-    await world.until(() => probed.run!.status!.leaderId === null);
-    assertEquals(await readinessOf(operator, probed), "ok");
-    await stopped;
+Deno.test(
+  "/readyz waits out an election, and fails at once if the lack of a leader lasts",
+  heavy,
+  () =>
+    withThreeNodes(async ({ world, members, leader }, { operator }) => {
+      const [probed, other] = [...members].filter((each) => each !== leader) as [Machine, Machine];
+      const assertFailsAtOnce = async () => {
+        const startMs = world.nowMs;
+        assertEquals(await readinessOf(operator, probed), "no_leader");
+        assertLess(world.nowMs - startMs, 100);
+      };
+      for (const { drive } of members) drive.extraMs = 100;
+      const stopped = leader!.stop();
+      await world.until(() => probed.run!.status!.leaderId === null);
+      assertEquals(await readinessOf(operator, probed), "ok");
+      await stopped;
 
-    for (const { drive } of members) drive.extraMs = 0;
-    await other.stop();
-    await world.sleep(5_000);
-    await assertFailsAtOnce();
+      for (const { drive } of members) drive.extraMs = 0;
+      await other.stop();
+      await world.sleep(5_000);
+      await assertFailsAtOnce();
 
-    await probed.stop();
-    probed.start();
-    await world.sleep(1_000);
-    await assertFailsAtOnce();
-  }));
+      await probed.stop();
+      probed.start();
+      await world.sleep(1_000);
+      await assertFailsAtOnce();
+    }),
+);

@@ -49,8 +49,9 @@ const CASES = [
 
 for (const { event, versionMax, cluster, follows } of CASES) {
   const result = follows ? "follows, and is checked" : "mixes two stores, and is exempt";
-  heavy.test(
+  Deno.test(
     `after ${event} at version ${versionMax}, a mirror ${result}`,
+    heavy,
     () =>
       withThreeNodes(async (site, storm) => {
         const lost = site.store;
@@ -90,7 +91,7 @@ function runFleet({ isExempt }: { readonly isExempt: boolean }): Promise<void> {
   }, { ...SAME_ID, versionMax: 4 });
 }
 
-heavy.test("a fleet passes a total loss at version 4 only with the exemption", async () => {
+Deno.test("a fleet passes a total loss at version 4 only with the exemption", heavy, async () => {
   await runFleet({ isExempt: true });
   await assertRejects(() => runFleet({ isExempt: false }), Error, "I91");
 });

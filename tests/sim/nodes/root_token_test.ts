@@ -48,18 +48,22 @@ async function inEachSeed(script: (site: VirtualCluster) => Promise<void>): Prom
   }
 }
 
-heavy.test("the revision that closes a new cluster has a time, although a link opens late", () =>
-  inEachSeed(async (site) => {
-    await startApart(site, 900);
-    site.endFaults();
-    await site.world.sleep(SETTLE_MS);
-    const [first] = site.members;
-    const client = new Operator(site).curl(first!);
-    const { timeMs } = await client.request<DiffAnswer>("GET", "/v1/diff?from=1&revision=2");
-    assert(timeMs !== undefined, "Revision 2 has no time");
-  }));
+Deno.test(
+  "the revision that closes a new cluster has a time, although a link opens late",
+  heavy,
+  () =>
+    inEachSeed(async (site) => {
+      await startApart(site, 900);
+      site.endFaults();
+      await site.world.sleep(SETTLE_MS);
+      const [first] = site.members;
+      const client = new Operator(site).curl(first!);
+      const { timeMs } = await client.request<DiffAnswer>("GET", "/v1/diff?from=1&revision=2");
+      assert(timeMs !== undefined, "Revision 2 has no time");
+    }),
+);
 
-heavy.test("a new cluster closes although a partition holds its version back", async () => {
+Deno.test("a new cluster closes although a partition holds its version back", heavy, async () => {
   let heldBack = 0;
   await inEachSeed(async (site) => {
     await startApart(site, SETTLE_MS);

@@ -3,5 +3,8 @@
 import { runSeeds } from "./run_seeds.ts";
 import { heavy } from "../../support/heavy.ts";
 
-heavy.test("the nodes of a program's own machine keep their promises", () =>
-  runSeeds("machine", 1, 2));
+Deno.test(
+  "the nodes of a program's own machine keep their promises",
+  heavy,
+  () => runSeeds("machine", 1, 2),
+);

@@ -3,4 +3,8 @@
 import { runSeeds } from "./run_seeds.ts";
 import { heavy } from "../../support/heavy.ts";
 
-heavy.test("whole nodes keep their promises, and a seed is one run", () => runSeeds("nodes", 1, 2));
+Deno.test(
+  "whole nodes keep their promises, and a seed is one run",
+  heavy,
+  () => runSeeds("nodes", 1, 2),
+);

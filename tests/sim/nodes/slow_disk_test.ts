@@ -71,47 +71,59 @@ function troublesOf({ run }: Machine): ReadonlySet<unknown> {
 }
 
 for (const joiners of [0, 2]) {
-  heavy.test(`syncs of 1.5 s cost one election and then fail no request, with ${joiners} followers`, () =>
-    withThreeNodes(async ({ members, store }, { operator }) => {
-      const { term } = store;
-      await turnSlow(operator, 1_500);
-      const { failures } = await sendRequests(operator, {
-        machines: [...members],
-        durationMs: 20_000,
-      });
-      assertEquals([failures, store.term], [[], term + 1]);
-    }, { ...USUAL_SIZES, joiners }));
+  Deno.test(
+    `syncs of 1.5 s cost one election and then fail no request, with ${joiners} followers`,
+    heavy,
+    () =>
+      withThreeNodes(async ({ members, store }, { operator }) => {
+        const { term } = store;
+        await turnSlow(operator, 1_500);
+        const { failures } = await sendRequests(operator, {
+          machines: [...members],
+          durationMs: 20_000,
+        });
+        assertEquals([failures, store.term], [[], term + 1]);
+      }, { ...USUAL_SIZES, joiners }),
+  );
 
   // [E-20]
-  heavy.test(`a stall of all disks for 30 s pauses leases on slow disks, with ${joiners} followers`, () =>
-    withThreeNodes(async (site, { operator }) => {
-      await turnSlow(operator, 1_200);
-      const { members, leader, store, store: { term } } = site;
-      const curl = operator.curl(leader!, 10_000);
-      await curl.request("PUT", "/v1/kv/leased?ttl=5", { value: 1 });
-      setSyncs(members, Infinity);
-      await sendRequests(operator, { machines: [...members], durationMs: 25_000 });
-      setSyncs(members, 1);
-      for (const { drive } of members) drive.mend();
-      await curl.put("after", 1);
-      assertEquals([(await curl.get("leased"))?.value, store.term - term], [1, 1]);
-      assert(troublesOf(leader!).has("stalled_disk"));
-    }, { ...USUAL_SIZES, joiners }));
+  Deno.test(
+    `a stall of all disks for 30 s pauses leases on slow disks, with ${joiners} followers`,
+    heavy,
+    () =>
+      withThreeNodes(async (site, { operator }) => {
+        await turnSlow(operator, 1_200);
+        const { members, leader, store, store: { term } } = site;
+        const curl = operator.curl(leader!, 10_000);
+        await curl.request("PUT", "/v1/kv/leased?ttl=5", { value: 1 });
+        setSyncs(members, Infinity);
+        await sendRequests(operator, { machines: [...members], durationMs: 25_000 });
+        setSyncs(members, 1);
+        for (const { drive } of members) drive.mend();
+        await curl.put("after", 1);
+        assertEquals([(await curl.get("leased"))?.value, store.term - term], [1, 1]);
+        assert(troublesOf(leader!).has("stalled_disk"));
+      }, { ...USUAL_SIZES, joiners }),
+  );
 }
 
-heavy.test("the leadership moves on request while all syncs take 1.2 s", () =>
-  withThreeNodes(async (site, { operator }) => {
-    await turnSlow(operator, 1_200);
-    const former = site.leader!;
-    const [target] = followersOf(site);
-    const requests = sendRequests(operator, { machines: [former], durationMs: 10_000 });
-    await site.world.sleep(5_000);
-    await operator.curl(former, 20_000).request("POST", "/cluster/leader", {
-      member: target!.nodeId,
-    });
-    await requests;
-    assertEquals([site.leader === target, troublesOf(former).has("transfer")], [true, true]);
-  }, USUAL_SIZES));
+Deno.test(
+  "the leadership moves on request while all syncs take 1.2 s",
+  heavy,
+  () =>
+    withThreeNodes(async (site, { operator }) => {
+      await turnSlow(operator, 1_200);
+      const former = site.leader!;
+      const [target] = followersOf(site);
+      const requests = sendRequests(operator, { machines: [former], durationMs: 10_000 });
+      await site.world.sleep(5_000);
+      await operator.curl(former, 20_000).request("POST", "/cluster/leader", {
+        member: target!.nodeId,
+      });
+      await requests;
+      assertEquals([site.leader === target, troublesOf(former).has("transfer")], [true, true]);
+    }, USUAL_SIZES),
+);
 
 Deno.test("a write of Deno's own client gets its session while syncs take over two seconds", () =>
   withThreeNodes(async ({ leader }, { operator }) => {
@@ -133,115 +145,142 @@ Deno.test("such a write waits for its session only within its timeout", () =>
     assertAlmostEquals(world.nowMs - startMs, 500, 100);
   }, { ...USUAL_SIZES, joiners: 0 }));
 
-heavy.test("a member heals under writes while all syncs take 1.2 s", () =>
-  withThreeNodes(async (site, storm) => {
-    const lost = followersOf(site)[0]!;
-    setSyncs(site.members, 1_200);
-    void sendRequests(storm.operator, { machines: [site.leader!], durationMs: Infinity });
-    await storm.finish("healing", async (job) => {
-      await startEmpty(job, lost);
-      await job.until("its vote", () => !!lost.configuration?.voters.includes(lost.nodeId!));
-    });
-  }, USUAL_SIZES));
+Deno.test(
+  "a member heals under writes while all syncs take 1.2 s",
+  heavy,
+  () =>
+    withThreeNodes(async (site, storm) => {
+      const lost = followersOf(site)[0]!;
+      setSyncs(site.members, 1_200);
+      void sendRequests(storm.operator, { machines: [site.leader!], durationMs: Infinity });
+      await storm.finish("healing", async (job) => {
+        await startEmpty(job, lost);
+        await job.until("its vote", () => !!lost.configuration?.voters.includes(lost.nodeId!));
+      });
+    }, USUAL_SIZES),
+);
 
-heavy.test("a disk that hangs is not given each copy of a chunk that the leader repeats", () =>
-  withThreeNodes(async (site, { operator }) => {
-    const { drive, run } = followersOf(site)[0]!;
-    drive.extraMs = Infinity;
-    await sendRequests(operator, { machines: [site.leader!], durationMs: 30_000 });
-    await site.world.sleep(60_000);
-    assertMatch((await problemsOf(operator)).join(), /has stopped advancing/);
-    let createdFiles = 0;
-    drive.mend();
-    drive.fails = (kind) => {
-      if (kind === "create") createdFiles++;
-      return false;
-    };
-    await site.world.sleep(10_000);
-    assertGreater(run!.installs, 0);
-    // Each copy of the first chunk would begin a file.
-    assertLess(createdFiles, 12);
-  }, { snapshotLogBytes: 2_000 }));
+Deno.test(
+  "a disk that hangs is not given each copy of a chunk that the leader repeats",
+  heavy,
+  () =>
+    withThreeNodes(async (site, { operator }) => {
+      const { drive, run } = followersOf(site)[0]!;
+      drive.extraMs = Infinity;
+      await sendRequests(operator, { machines: [site.leader!], durationMs: 30_000 });
+      await site.world.sleep(60_000);
+      assertMatch((await problemsOf(operator)).join(), /has stopped advancing/);
+      let createdFiles = 0;
+      drive.mend();
+      drive.fails = (kind) => {
+        if (kind === "create") createdFiles++;
+        return false;
+      };
+      await site.world.sleep(10_000);
+      assertGreater(run!.installs, 0);
+      // Each copy of the first chunk would begin a file.
+      assertLess(createdFiles, 12);
+    }, { snapshotLogBytes: 2_000 }),
+);
 
-heavy.test("a disk that hangs while it installs a snapshot is reported", () =>
-  withThreeNodes(async (site, { operator }) => {
-    const follower = followersOf(site)[0]!;
-    await follower.stop();
-    await sendRequests(operator, { machines: [site.leader!], durationMs: 10_000 });
-    follower.drive.onChange = () => {
-      if (follower.drive.files.fileNames(DATA).includes(STAGED_SNAPSHOT_NAME)) {
-        setSyncs([follower], Infinity);
-      }
-    };
-    follower.start();
-    await site.world.sleep(10_000);
-    assertEquals(await probesOf(operator, follower), ["ok", "disk_stalled", "disk_stalled"]);
-  }, { snapshotLogBytes: 2_000 }));
+Deno.test(
+  "a disk that hangs while it installs a snapshot is reported",
+  heavy,
+  () =>
+    withThreeNodes(async (site, { operator }) => {
+      const follower = followersOf(site)[0]!;
+      await follower.stop();
+      await sendRequests(operator, { machines: [site.leader!], durationMs: 10_000 });
+      follower.drive.onChange = () => {
+        if (follower.drive.files.fileNames(DATA).includes(STAGED_SNAPSHOT_NAME)) {
+          setSyncs([follower], Infinity);
+        }
+      };
+      follower.start();
+      await site.world.sleep(10_000);
+      assertEquals(await probesOf(operator, follower), ["ok", "disk_stalled", "disk_stalled"]);
+    }, { snapshotLogBytes: 2_000 }),
+);
 
 for (const role of ["follower", "leader"]) {
-  heavy.test(`watches and waiting calls of each interface leave a ${role} whose disk hangs`, () =>
-    withThreeNodes(async (site, { operator }) => {
-      const { world, members } = site;
-      const [follower, sound] = followersOf(site) as [Machine, Machine];
-      const sick = role === "leader" ? site.leader! : follower;
-      const ends = startPinnedCalls(operator, sick);
-      const seen = await startRoamingWatches(operator, sick);
-      sick.drive.extraMs = Infinity;
-      const { failures } = await sendRequests(operator, { machines: [sound], durationMs: 20_000 });
-      const options = connectOptionsOf(operator.programFor([sound.url]));
-      await (await openKv(options)).set(["last"], 1);
-      await operator.curl(sound).put("last", 1);
-      await world.sleep(1_000);
-      assertEquals([failures, seen], [[], new Set(["HTTP", "WebSocket", "Deno KV"])]);
-      assertEquals(ends, {
-        "HTTP watch": "ended",
-        "strict watch": "no_leader",
-        "strict lock": "no_leader",
-      });
-      assertEquals(await probesOf(operator, sick), ["ok", "disk_stalled", "disk_stalled"]);
-      assertEquals(troublesOf(sick).has("slow_disk"), role === "leader");
+  Deno.test(
+    `watches and waiting calls of each interface leave a ${role} whose disk hangs`,
+    heavy,
+    () =>
+      withThreeNodes(async (site, { operator }) => {
+        const { world, members } = site;
+        const [follower, sound] = followersOf(site) as [Machine, Machine];
+        const sick = role === "leader" ? site.leader! : follower;
+        const ends = startPinnedCalls(operator, sick);
+        const seen = await startRoamingWatches(operator, sick);
+        sick.drive.extraMs = Infinity;
+        const { failures } = await sendRequests(operator, {
+          machines: [sound],
+          durationMs: 20_000,
+        });
+        const options = connectOptionsOf(operator.programFor([sound.url]));
+        await (await openKv(options)).set(["last"], 1);
+        await operator.curl(sound).put("last", 1);
+        await world.sleep(1_000);
+        assertEquals([failures, seen], [[], new Set(["HTTP", "WebSocket", "Deno KV"])]);
+        assertEquals(ends, {
+          "HTTP watch": "ended",
+          "strict watch": "no_leader",
+          "strict lock": "no_leader",
+        });
+        assertEquals(await probesOf(operator, sick), ["ok", "disk_stalled", "disk_stalled"]);
+        assertEquals(troublesOf(sick).has("slow_disk"), role === "leader");
 
-      sick.drive.mend();
-      await world.sleep(5_000);
-      for (const machine of members) {
-        assertEquals(await probesOf(operator, machine), ["ok", "ok", "ok"]);
-      }
-    }));
+        sick.drive.mend();
+        await world.sleep(5_000);
+        for (const machine of members) {
+          assertEquals(await probesOf(operator, machine), ["ok", "ok", "ok"]);
+        }
+      }),
+  );
 }
 
-heavy.test("watches do not go back and forth between two near nodes whose disks hang", () =>
-  withThreeNodes(async (site, { operator }) => {
-    const sick = followersOf(site).slice(0, 2);
-    const seen = await startRoamingWatches(operator, sick[0]!);
-    for (const machine of site.members) {
-      if (sick.includes(machine)) machine.drive.extraMs = Infinity;
-      else site.network.delaysMs.set(machine.address, 30);
-    }
-    await sendRequests(operator, { machines: [site.leader!], durationMs: 15_000 });
-    await operator.curl(site.leader!).put("last", 1);
-    await site.world.until(() => seen.size === 2, 30_000);
-    assertEquals(seen, new Set(["HTTP", "WebSocket"]));
-  }, { founders: 5, joiners: 0 }));
+Deno.test(
+  "watches do not go back and forth between two near nodes whose disks hang",
+  heavy,
+  () =>
+    withThreeNodes(async (site, { operator }) => {
+      const sick = followersOf(site).slice(0, 2);
+      const seen = await startRoamingWatches(operator, sick[0]!);
+      for (const machine of site.members) {
+        if (sick.includes(machine)) machine.drive.extraMs = Infinity;
+        else site.network.delaysMs.set(machine.address, 30);
+      }
+      await sendRequests(operator, { machines: [site.leader!], durationMs: 15_000 });
+      await operator.curl(site.leader!).put("last", 1);
+      await site.world.until(() => seen.size === 2, 30_000);
+      assertEquals(seen, new Set(["HTTP", "WebSocket"]));
+    }, { founders: 5, joiners: 0 }),
+);
 
-heavy.test("a follower whose disk hangs forwards the renewals of each interface", () =>
-  withThreeNodes(async (site, { operator }) => {
-    const sick = followersOf(site)[0]!;
-    const program = operator.programFor([sick.url]);
-    const held = await Promise.all(
-      (["HTTP", "WebSocket"] as const).map((transport) =>
-        connect(connectOptionsOf(program, transport)).lease({ ttl: 5 })
-      ),
-    );
-    sick.drive.extraMs = Infinity;
-    const curl = operator.curl(site.leader!);
-    const { lease } = await curl.request<{ lease: number }>("POST", "/v1/leases", { ttl: 5 });
-    const etcd = new EtcdClient(program, { requiresLeader: true });
-    for (let count = 0; count < 15; count++) {
-      await site.world.sleep(2_000);
-      assertEquals(await etcd.renew(lease, signal), 5);
-    }
-    assertEquals(held.map(({ signal }) => signal.aborted), [false, false]);
-  }));
+Deno.test(
+  "a follower whose disk hangs forwards the renewals of each interface",
+  heavy,
+  () =>
+    withThreeNodes(async (site, { operator }) => {
+      const sick = followersOf(site)[0]!;
+      const program = operator.programFor([sick.url]);
+      const held = await Promise.all(
+        (["HTTP", "WebSocket"] as const).map((transport) =>
+          connect(connectOptionsOf(program, transport)).lease({ ttl: 5 })
+        ),
+      );
+      sick.drive.extraMs = Infinity;
+      const curl = operator.curl(site.leader!);
+      const { lease } = await curl.request<{ lease: number }>("POST", "/v1/leases", { ttl: 5 });
+      const etcd = new EtcdClient(program, { requiresLeader: true });
+      for (let count = 0; count < 15; count++) {
+        await site.world.sleep(2_000);
+        assertEquals(await etcd.renew(lease, signal), 5);
+      }
+      assertEquals(held.map(({ signal }) => signal.aborted), [false, false]);
+    }),
+);
 
 /** Starts calls that know one node. Returns how those have ended that have. */
 function startPinnedCalls(operator: Operator, machine: Machine): Record<string, string> {
@@ -288,56 +327,68 @@ async function startRoamingWatches(operator: Operator, home: Machine): Promise<S
   return seen;
 }
 
-heavy.test("health, metrics and logs name two hung disks, and the leader still serves reads", () =>
-  withThreeNodes(async (site, { operator }) => {
-    const leader = site.leader!;
-    const followers = followersOf(site);
-    for (const { drive } of followers) drive.extraMs = Infinity;
-    const { failures } = await sendRequests(operator, { machines: [leader], durationMs: 5_000 });
-    for (const failure of failures) assertMatch(failure, /^A put/);
-    assertEquals(
-      await problemsOf(operator),
-      [
-        `critical: Entries wait at the leader ${leader.nodeId}, and none has been committed for N s.`,
-        ...followers.flatMap(({ nodeId }) => [
-          `warning: The disk of ${nodeId} has not finished a sync for N s.`,
-          `warning: ${nodeId} has stopped advancing: it has stored no entry for N s.`,
-        ]),
-      ].sort(),
-    );
-    assertEquals(await probesOf(operator, leader), ["ok", "ok", "no_commits"]);
-    assertEquals(troublesOf(leader), new Set(["commit", "follower"]));
-    assertGreater(await metricOf(operator, leader, "raftkv_server_commit_pending_seconds"), 5);
-    for (const follower of followers) {
-      const stalled = `raftkv_network_peer_stalled_seconds{peer="${follower.nodeId}"}`;
-      assertGreater(await metricOf(operator, leader, stalled), 5);
-      assertGreater(await metricOf(operator, follower, "raftkv_disk_sync_pending_seconds"), 5);
-      assertEquals(troublesOf(follower), new Set(["sync"]));
-    }
+Deno.test(
+  "health, metrics and logs name two hung disks, and the leader still serves reads",
+  heavy,
+  () =>
+    withThreeNodes(async (site, { operator }) => {
+      const leader = site.leader!;
+      const followers = followersOf(site);
+      for (const { drive } of followers) drive.extraMs = Infinity;
+      const { failures } = await sendRequests(operator, { machines: [leader], durationMs: 5_000 });
+      for (const failure of failures) assertMatch(failure, /^A put/);
+      assertEquals(
+        await problemsOf(operator),
+        [
+          `critical: Entries wait at the leader ${leader.nodeId}, and none has been committed for N s.`,
+          ...followers.flatMap(({ nodeId }) => [
+            `warning: The disk of ${nodeId} has not finished a sync for N s.`,
+            `warning: ${nodeId} has stopped advancing: it has stored no entry for N s.`,
+          ]),
+        ].sort(),
+      );
+      assertEquals(await probesOf(operator, leader), ["ok", "ok", "no_commits"]);
+      assertEquals(troublesOf(leader), new Set(["commit", "follower"]));
+      assertGreater(await metricOf(operator, leader, "raftkv_server_commit_pending_seconds"), 5);
+      for (const follower of followers) {
+        const stalled = `raftkv_network_peer_stalled_seconds{peer="${follower.nodeId}"}`;
+        assertGreater(await metricOf(operator, leader, stalled), 5);
+        assertGreater(await metricOf(operator, follower, "raftkv_disk_sync_pending_seconds"), 5);
+        assertEquals(troublesOf(follower), new Set(["sync"]));
+      }
 
-    site.endFaults();
-    await site.world.sleep(3_000);
-    assertEquals(await problemsOf(operator), []);
-  }));
+      site.endFaults();
+      await site.world.sleep(3_000);
+      assertEquals(await problemsOf(operator), []);
+    }),
+);
 
-heavy.test("a sound cluster reports no stall while it idles, is busy or takes snapshots", () =>
-  withThreeNodes(async ({ world, members, leader }, { operator }) => {
-    await world.sleep(10_000);
-    const requests = sendRequests(operator, { machines: [...members], durationMs: 10_000 });
-    await world.sleep(9_000);
-    assertEquals(await problemsOf(operator), []);
-    await requests;
-    assertGreater(leader!.run!.status!.snapshotIndex, 0);
-    assertEquals([...members].flatMap(({ run }) => run!.troubles), []);
-  }, { snapshotLogBytes: 2_000 }));
+Deno.test(
+  "a sound cluster reports no stall while it idles, is busy or takes snapshots",
+  heavy,
+  () =>
+    withThreeNodes(async ({ world, members, leader }, { operator }) => {
+      await world.sleep(10_000);
+      const requests = sendRequests(operator, { machines: [...members], durationMs: 10_000 });
+      await world.sleep(9_000);
+      assertEquals(await problemsOf(operator), []);
+      await requests;
+      assertGreater(leader!.run!.status!.snapshotIndex, 0);
+      assertEquals([...members].flatMap(({ run }) => run!.troubles), []);
+    }, { snapshotLogBytes: 2_000 }),
+);
 
-heavy.test("followers serve reads and are ready while a round trip to the leader takes 300 ms", () =>
-  withThreeNodes(async (site, { operator }) => {
-    const machines = followersOf(site);
-    site.network.delaysMs.set(site.leader!.address, 145);
-    const requests = sendRequests(operator, { machines, durationMs: 10_000 });
-    for (let count = 0; count < 10; count++) {
-      assertEquals(await probesOf(operator, machines[0]!), ["ok", "ok", "ok"]);
-    }
-    assertEquals((await requests).failures, []);
-  }));
+Deno.test(
+  "followers serve reads and are ready while a round trip to the leader takes 300 ms",
+  heavy,
+  () =>
+    withThreeNodes(async (site, { operator }) => {
+      const machines = followersOf(site);
+      site.network.delaysMs.set(site.leader!.address, 145);
+      const requests = sendRequests(operator, { machines, durationMs: 10_000 });
+      for (let count = 0; count < 10; count++) {
+        assertEquals(await probesOf(operator, machines[0]!), ["ok", "ok", "ok"]);
+      }
+      assertEquals((await requests).failures, []);
+    }),
+);

@@ -36,10 +36,16 @@ async function catchUp(founders: number, way: Pick<Backlog, "form" | "member">):
 
 for (const form of ["entries", "snapshot"] as const) {
   // [R-12]
-  slow.test(`a leader keeps its place while its only follower catches up slowly by ${form}`, () =>
-    catchUp(3, { form, member: "needed" }));
+  Deno.test(
+    `[system] a leader keeps its place while its only follower catches up slowly by ${form}`,
+    slow,
+    () => catchUp(3, { form, member: "needed" }),
+  );
 
   // [M-5]
-  slow.test(`a second member that catches up slowly by ${form} holds up no write`, () =>
-    catchUp(1, { form, member: "new" }));
+  Deno.test(
+    `[system] a second member that catches up slowly by ${form} holds up no write`,
+    slow,
+    () => catchUp(1, { form, member: "new" }),
+  );
 }

@@ -32,32 +32,36 @@ const DISKS = [
 ];
 
 for (const { name, leaderSyncMs, followerSyncMs } of DISKS) {
-  slow.test(`large writes with ${name} do not outrun snapshots, end a lease or cause an election`, () =>
-    withMachines(async (site, storm) => {
-      site.flags = { ...site.flags, "quota-bytes": `${32 * MIB}` };
-      await storm.setUp();
-      await site.world.until(() => site.isSetUp);
-      const [kv, leader] = [clientOf(site, "writer"), site.leader!];
-      for (let count = 0; count < 20; count++) await kv.put(`app/${count}`, VALUE);
-      leader.drive.syncMs = leaderSyncMs;
-      [...site.members].find((machine) => machine !== leader)!.drive.syncMs = followerSyncMs;
-      const statuses = () => [...site.members].map(({ run }) => run!.node!.service.status());
-      const terms = statuses().map(({ term }) => term);
-      const lease = await clientOf(site, "holder").lease({ ttl: 3 });
-      await kv.put("app/leased", "text", { lease });
-      // For each snapshot of each node, the writes that ended while it was the newest.
-      const writesAfter = new Map<string, number>();
-      await Promise.all(Array.from({ length: WRITERS }, async () => {
-        for (let count = 0; count < WRITES_EACH; count++) {
-          await kv.put("app/0", VALUE);
-          for (const [at, { snapshotIndex }] of statuses().entries()) {
-            const key = `${at}/${snapshotIndex}`;
-            writesAfter.set(key, (writesAfter.get(key) ?? 0) + 1);
+  Deno.test(
+    `[system] large writes with ${name} do not outrun snapshots, end a lease or cause an election`,
+    slow,
+    () =>
+      withMachines(async (site, storm) => {
+        site.flags = { ...site.flags, "quota-bytes": `${32 * MIB}` };
+        await storm.setUp();
+        await site.world.until(() => site.isSetUp);
+        const [kv, leader] = [clientOf(site, "writer"), site.leader!];
+        for (let count = 0; count < 20; count++) await kv.put(`app/${count}`, VALUE);
+        leader.drive.syncMs = leaderSyncMs;
+        [...site.members].find((machine) => machine !== leader)!.drive.syncMs = followerSyncMs;
+        const statuses = () => [...site.members].map(({ run }) => run!.node!.service.status());
+        const terms = statuses().map(({ term }) => term);
+        const lease = await clientOf(site, "holder").lease({ ttl: 3 });
+        await kv.put("app/leased", "text", { lease });
+        // For each snapshot of each node, the writes that ended while it was the newest.
+        const writesAfter = new Map<string, number>();
+        await Promise.all(Array.from({ length: WRITERS }, async () => {
+          for (let count = 0; count < WRITES_EACH; count++) {
+            await kv.put("app/0", VALUE);
+            for (const [at, { snapshotIndex }] of statuses().entries()) {
+              const key = `${at}/${snapshotIndex}`;
+              writesAfter.set(key, (writesAfter.get(key) ?? 0) + 1);
+            }
           }
-        }
-      }));
-      assertLessOrEqual(Math.max(...writesAfter.values()), WRITES_BETWEEN_SNAPSHOTS_MAX);
-      assertEquals((await kv.get("app/leased"))?.value, "text");
-      assertEquals(statuses().map(({ term }) => term), terms);
-    }, { syncMs: 10, segmentBytes: LIMITS.segmentBytesMax, snapshotLogBytes: 8 * MIB }));
+        }));
+        assertLessOrEqual(Math.max(...writesAfter.values()), WRITES_BETWEEN_SNAPSHOTS_MAX);
+        assertEquals((await kv.get("app/leased"))?.value, "text");
+        assertEquals(statuses().map(({ term }) => term), terms);
+      }, { syncMs: 10, segmentBytes: LIMITS.segmentBytesMax, snapshotLogBytes: 8 * MIB }),
+  );
 }

@@ -33,31 +33,39 @@ const GRID = [
 
 for (const { disks, syncMs, slowSyncMs, stallsMs, holders } of GRID) {
   // [E-20]
-  heavy.test(`no stall of ${disks} disks ends a lease of ${holders[0].ttl} s or more`, () =>
-    withThreeNodes(async (site, { operator }) => {
-      const { world, members } = site;
-      const setDelays = (delayMs: number) =>
-        members.forEach(({ drive }) => drive.extraMs = delayMs);
-      const put = () => operator.curl(site.leader!, 60_000).put("key", 1);
-      const lost = new Set<number>();
-      for (const machine of members) {
-        for (const holder of holders) await hold(operator, { ...holder, machine, lost });
-        await world.sleep(holders[0].ttl * 110);
-      }
-      for (const lastSyncMs of [syncMs, slowSyncMs]) {
-        for (const stallMs of stallsMs) {
-          setDelays(lastSyncMs);
-          await put();
-          setDelays(Infinity);
-          const stalled = put();
-          await world.sleep(stallMs - syncMs);
-          setDelays(syncMs);
-          await stalled;
-          await world.sleep(holders[1].ttl * 500);
-          assertEquals([...lost], [], `A stall of ${stallMs} ms after a sync of ${lastSyncMs} ms`);
+  Deno.test(
+    `no stall of ${disks} disks ends a lease of ${holders[0].ttl} s or more`,
+    heavy,
+    () =>
+      withThreeNodes(async (site, { operator }) => {
+        const { world, members } = site;
+        const setDelays = (delayMs: number) =>
+          members.forEach(({ drive }) => drive.extraMs = delayMs);
+        const put = () => operator.curl(site.leader!, 60_000).put("key", 1);
+        const lost = new Set<number>();
+        for (const machine of members) {
+          for (const holder of holders) await hold(operator, { ...holder, machine, lost });
+          await world.sleep(holders[0].ttl * 110);
         }
-      }
-    }, { segmentBytes: LIMITS.segmentBytesMax, snapshotLogBytes: 2 ** 24 }));
+        for (const lastSyncMs of [syncMs, slowSyncMs]) {
+          for (const stallMs of stallsMs) {
+            setDelays(lastSyncMs);
+            await put();
+            setDelays(Infinity);
+            const stalled = put();
+            await world.sleep(stallMs - syncMs);
+            setDelays(syncMs);
+            await stalled;
+            await world.sleep(holders[1].ttl * 500);
+            assertEquals(
+              [...lost],
+              [],
+              `A stall of ${stallMs} ms after a sync of ${lastSyncMs} ms`,
+            );
+          }
+        }
+      }, { segmentBytes: LIMITS.segmentBytesMax, snapshotLogBytes: 2 ** 24 }),
+  );
 }
 
 /** Grants a lease, and keeps renewing it at one node. Adds its `ttl` to `lost` if it ends. */

@@ -26,68 +26,75 @@ async function play(script: (scene: Scene) => Promise<void>): Promise<World> {
   return world;
 }
 
-function test(name: string, script: (scene: Scene) => Promise<void>): void {
-  Deno.test(name, async () => assertEquals((await play(script)).violation, null));
+async function playWithoutViolation(script: (scene: Scene) => Promise<void>): Promise<void> {
+  assertEquals((await play(script)).violation, null);
 }
 
-test("a killed process runs no timer and no finally", async ({ world, server }) => {
-  const ran: string[] = [];
-  server.after(10, () => ran.push("timer"));
-  void server.wait(10).finally(() => ran.push("finally"));
-  server.kill({ isPowerCut: false });
-  await world.sleep(100);
-  assertEquals(ran, []);
-});
+Deno.test("a killed process runs no timer and no finally", () =>
+  playWithoutViolation(async ({ world, server }) => {
+    const ran: string[] = [];
+    server.after(10, () => ran.push("timer"));
+    void server.wait(10).finally(() => ran.push("finally"));
+    server.kill({ isPowerCut: false });
+    await world.sleep(100);
+    assertEquals(ran, []);
+  }));
 
-test("a paused process runs its timers in order once it continues", async ({ world, server }) => {
-  const ran: number[] = [];
-  server.pause(true);
-  for (const delayMs of [20, 10]) server.after(delayMs, () => ran.push(delayMs));
-  await world.sleep(100);
-  assertEquals(ran.length, 0);
-  server.pause(false);
-  await world.sleep(1);
-  assertEquals(ran, [10, 20]);
-});
+Deno.test("a paused process runs its timers in order once it continues", () =>
+  playWithoutViolation(async ({ world, server }) => {
+    const ran: number[] = [];
+    server.pause(true);
+    for (const delayMs of [20, 10]) server.after(delayMs, () => ran.push(delayMs));
+    await world.sleep(100);
+    assertEquals(ran.length, 0);
+    server.pause(false);
+    await world.sleep(1);
+    assertEquals(ran, [10, 20]);
+  }));
 
-test("a partition holds bytes back, and they arrive in order after it", async (scene) => {
-  const { world, network, client, port } = scene;
-  const socket = await network.connect(client, new URL(URL_OF_SERVER));
-  const reader = new SocketReader(await port.accept());
-  network.cuts.add(() => true);
-  for (const byte of [1, 2, 3]) socket.send(Uint8Array.of(byte));
-  const arriving = reader.bytes(3);
-  await world.sleep(5_000);
-  assertEquals(reader.receivedBytes, 0);
-  network.cuts.clear();
-  assertEquals([...await arriving], [1, 2, 3]);
-});
+Deno.test("a partition holds bytes back, and they arrive in order after it", () =>
+  playWithoutViolation(async (scene) => {
+    const { world, network, client, port } = scene;
+    const socket = await network.connect(client, new URL(URL_OF_SERVER));
+    const reader = new SocketReader(await port.accept());
+    network.cuts.add(() => true);
+    for (const byte of [1, 2, 3]) socket.send(Uint8Array.of(byte));
+    const arriving = reader.bytes(3);
+    await world.sleep(5_000);
+    assertEquals(reader.receivedBytes, 0);
+    network.cuts.clear();
+    assertEquals([...await arriving], [1, 2, 3]);
+  }));
 
-test("after a power cut the other side learns nothing until it sends", async (scene) => {
-  const { world, network, client, server } = scene;
-  const socket = await network.connect(client, new URL(URL_OF_SERVER));
-  server.kill({ isPowerCut: true });
-  await world.sleep(5_000);
-  assert(socket.isOpen);
-  socket.send(Uint8Array.of(1));
-  await assertRejects(() => socket.receive(), Error, "reset");
-});
+Deno.test("after a power cut the other side learns nothing until it sends", () =>
+  playWithoutViolation(async (scene) => {
+    const { world, network, client, server } = scene;
+    const socket = await network.connect(client, new URL(URL_OF_SERVER));
+    server.kill({ isPowerCut: true });
+    await world.sleep(5_000);
+    assert(socket.isOpen);
+    socket.send(Uint8Array.of(1));
+    await assertRejects(() => socket.receive(), Error, "reset");
+  }));
 
 for (const [use, phase] of [["resending", "Connect"], ["pooled", "SendRequest"]] as const) {
-  test(`a ${use} fetch whose server dies with the request fails in ${phase}`, async (scene) => {
-    const { world, network, client, server, port } = scene;
-    const { fetch } = new HttpClient(network, client, use);
-    world.spawn(async () => {
-      const reader = new SocketReader(await port.accept());
-      await reader.head();
-      reader.socket.send(new TextEncoder().encode("HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n"));
-      await reader.head();
-      server.kill({ isPowerCut: false });
-    });
-    assertEquals((await fetch(URL_OF_SERVER)).status, 200);
-    const { cause } = await assertRejects(() => fetch(URL_OF_SERVER), TypeError);
-    assert(String(cause).includes(`client error (${phase})`), String(cause));
-  });
+  Deno.test(`a ${use} fetch whose server dies with the request fails in ${phase}`, () =>
+    playWithoutViolation(async (scene) => {
+      const { world, network, client, server, port } = scene;
+      const { fetch } = new HttpClient(network, client, use);
+      world.spawn(async () => {
+        const reader = new SocketReader(await port.accept());
+        await reader.head();
+        reader.socket.send(
+          new TextEncoder().encode("HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n"),
+        );
+        await reader.head();
+        server.kill({ isPowerCut: false });
+      });
+      assertEquals((await fetch(URL_OF_SERVER)).status, 200);
+      const { cause } = await assertRejects(() => fetch(URL_OF_SERVER), TypeError);
+      assert(String(cause).includes(`client error (${phase})`), String(cause));
+    }));
 }
 
 Deno.test("a rejection that nobody handles ends the run", async () => {

@@ -138,8 +138,3 @@ export function withStore(script: Script, plan: Partial<Plan> = {}): Promise<voi
     return script(new VirtualStore(site, storm));
   }, { joiners: 0, historyRevisions: null, ...plan });
 }
-
-/** Declares a test with a store of one node. */
-export function storeTest(name: string, script: Script): void {
-  Deno.test(name, () => withStore(script));
-}

@@ -66,11 +66,9 @@ export class Impostor implements ObservableNode {
   }
 }
 
-/** Tests that the observer reports the actions of a scene as a violation of a rule. */
-export function refuses(what: string, rule: string, deed: (scene: Scene) => void): void {
-  Deno.test(`the observer refuses ${what}`, () => {
-    assertThrows(() => deed(new Scene()), InvariantViolation, rule);
-  });
+/** Asserts that the observer reports the actions of a scene as a violation of a rule. */
+export function assertViolates(rule: string, deed: (scene: Scene) => void): void {
+  assertThrows(() => deed(new Scene()), InvariantViolation, rule);
 }
 
 /** Three nodes and their actions, as reported to the observer. */

@@ -18,8 +18,9 @@ import { BEFORE_RELEASE, needs } from "../../support/needs.ts";
 
 const ROOT = new URL("../../../", import.meta.url);
 
-needs("sh", "tar").test(
-  "a release on JSR serves as command line, embedded node and client",
+Deno.test(
+  "[system] a release on JSR serves as command line, embedded node and client",
+  needs("sh", "tar"),
   async () => {
     await using jsr = new LocalJsr();
     jsr.addLinks();
@@ -87,26 +88,31 @@ needs("sh", "tar").test(
   },
 );
 
-needs("sh", "tar", BEFORE_RELEASE).test("the builds of a release take @std from JSR", async () => {
-  await using jsr = new LocalJsr();
-  using copy = new TemporaryDirectory();
-  copyCheckout(copy.path, { hasHistory: false });
-  const shell = new Shell(copy.path, { JSR_URL: jsr.url });
-  const read = (name: string) => Deno.readTextFileSync(`${copy.path}/${name}`);
-  const config = read("deno.json");
-  await using empty = new LocalJsr();
-  const [codeWithoutStd] = await shell.run(`env JSR_URL=${empty.url} deno task build real-std`);
-  assertEquals([codeWithoutStd, read("deno.json")], [1, config]);
-  jsr.addLinks();
-  const [code, said] = await shell.run(
-    "sh -c 'deno task build real-std && deno task build bundle'",
-  );
-  assertEquals(code, 0, said);
-  assertStringIncludes(read("dist/raftkv.js"), `${jsr.url}@std/fs/`);
-});
+Deno.test(
+  "[system] the builds of a release take @std from JSR",
+  needs("sh", "tar", BEFORE_RELEASE),
+  async () => {
+    await using jsr = new LocalJsr();
+    using copy = new TemporaryDirectory();
+    copyCheckout(copy.path, { hasHistory: false });
+    const shell = new Shell(copy.path, { JSR_URL: jsr.url });
+    const read = (name: string) => Deno.readTextFileSync(`${copy.path}/${name}`);
+    const config = read("deno.json");
+    await using empty = new LocalJsr();
+    const [codeWithoutStd] = await shell.run(`env JSR_URL=${empty.url} deno task build real-std`);
+    assertEquals([codeWithoutStd, read("deno.json")], [1, config]);
+    jsr.addLinks();
+    const [code, said] = await shell.run(
+      "sh -c 'deno task build real-std && deno task build bundle'",
+    );
+    assertEquals(code, 0, said);
+    assertStringIncludes(read("dist/raftkv.js"), `${jsr.url}@std/fs/`);
+  },
+);
 
-needs("sh").test(
-  "the bundle has licence notices, and starts a cluster from any folder",
+Deno.test(
+  "[system] the bundle has licence notices, and starts a cluster from any folder",
+  needs("sh"),
   async () => {
     const root = await Deno.makeTempDir({ prefix: "raftkv_bundle_" });
     try {
@@ -125,16 +131,20 @@ needs("sh").test(
   },
 );
 
-needs(BEFORE_RELEASE).test("the bundle without its indentation is the same program", async () => {
-  using files = new TemporaryDirectory();
-  const script = (await bundler.bundle(["cli/main.ts"])).scripts["main.js"]!;
-  const minified = async (text: string) => {
-    const args = ["bundle", "--quiet", "--no-config", "--minify", files.write("main.js", text)];
-    // A licence comment stays, with its indentation.
-    return (await runOrThrow(Deno.execPath(), args)).replace(/^ +\*/gm, "*");
-  };
-  assert(await minified(script) === await minified(withoutIndentation(script)));
-});
+Deno.test(
+  "[system] the bundle without its indentation is the same program",
+  needs(BEFORE_RELEASE),
+  async () => {
+    using files = new TemporaryDirectory();
+    const script = (await bundler.bundle(["cli/main.ts"])).scripts["main.js"]!;
+    const minified = async (text: string) => {
+      const args = ["bundle", "--quiet", "--no-config", "--minify", files.write("main.js", text)];
+      // A licence comment stays, with its indentation.
+      return (await runOrThrow(Deno.execPath(), args)).replace(/^ +\*/gm, "*");
+    };
+    assert(await minified(script) === await minified(withoutIndentation(script)));
+  },
+);
 
 /** A short command loads no module of Node, and the commands that need some get them. */
 async function assertLoadsOnDemand(bundle: string): Promise<void> {

@@ -5,14 +5,17 @@ import { IN_MEMORY, InProcessCluster } from "../../support/harness/in_process_cl
 import { Project } from "../../support/harness/install/project.ts";
 import { needs } from "../../support/needs.ts";
 
-needs("npm", "node", "tar").test("tsc --strict takes the clients in ESM and CommonJS", async () => {
-  await using project = new Project();
-  await project.installTarballs(["typescript@5.9.3"]);
-  // Without a type, Node takes c.js for CommonJS.
-  project.write("package.json", "{}");
-  await using site = new InProcessCluster(IN_MEMORY);
-  const { url } = await site.start();
-  const program = `import { connect } from "@raftkv/client";
+Deno.test(
+  "[system] tsc --strict takes the clients in ESM and CommonJS",
+  needs("npm", "node", "tar"),
+  async () => {
+    await using project = new Project();
+    await project.installTarballs(["typescript@5.9.3"]);
+    // Without a type, Node takes c.js for CommonJS.
+    project.write("package.json", "{}");
+    await using site = new InProcessCluster(IN_MEMORY);
+    const { url } = await site.start();
+    const program = `import { connect } from "@raftkv/client";
     import { KvU64, openKv } from "@raftkv/denokv";
     async function main() {
       await using kv = connect({ endpoints: ["${url}"] });
@@ -24,8 +27,9 @@ needs("npm", "node", "tar").test("tsc --strict takes the clients in ESM and Comm
       console.log((await db.get(["a"])).value);
     }
     main();`;
-  for (const name of ["a.mts", "b.cts", "c.ts"]) project.write(name, program);
-  const tsc = "node_modules/.bin/tsc --strict --skipDefaultLibCheck --target es2022 --module";
-  await project.run(`${tsc} node16 a.mts b.cts`, `${tsc} commonjs c.ts`);
-  assertEquals(await project.run("node a.mjs", "node b.cjs", "node c.js"), "b\nb\nb\n");
-});
+    for (const name of ["a.mts", "b.cts", "c.ts"]) project.write(name, program);
+    const tsc = "node_modules/.bin/tsc --strict --skipDefaultLibCheck --target es2022 --module";
+    await project.run(`${tsc} node16 a.mts b.cts`, `${tsc} commonjs c.ts`);
+    assertEquals(await project.run("node a.mjs", "node b.cjs", "node c.js"), "b\nb\nb\n");
+  },
+);

@@ -9,17 +9,21 @@ interface Module {
   readonly dependencies?: readonly { isDynamic?: boolean; code?: { specifier: string } }[];
 }
 
-slow.test("the server loads the libraries for rare signatures only on demand", async () => {
-  const root = import.meta.resolve("@raftkv/server");
-  const json = await runOrThrow(Deno.execPath(), ["info", "--json", root]);
-  const modules: Module[] = JSON.parse(json).modules;
-  const loaded = new Set([root]);
-  for (const name of loaded) {
-    const { dependencies = [] } = modules.find(({ specifier }) => specifier === name) ?? {};
-    for (const { isDynamic, code } of dependencies) {
-      if (code && !isDynamic) loaded.add(code.specifier);
+Deno.test(
+  "[system] the server loads the libraries for rare signatures only on demand",
+  slow,
+  async () => {
+    const root = import.meta.resolve("@raftkv/server");
+    const json = await runOrThrow(Deno.execPath(), ["info", "--json", root]);
+    const modules: Module[] = JSON.parse(json).modules;
+    const loaded = new Set([root]);
+    for (const name of loaded) {
+      const { dependencies = [] } = modules.find(({ specifier }) => specifier === name) ?? {};
+      for (const { isDynamic, code } of dependencies) {
+        if (code && !isDynamic) loaded.add(code.specifier);
+      }
     }
-  }
-  assert([...loaded].some((name) => name.endsWith("/tls/signature.ts")));
-  assertEquals([...loaded].filter((name) => /@noble\/curves|micro-rsa/.test(name)), []);
-});
+    assert([...loaded].some((name) => name.endsWith("/tls/signature.ts")));
+    assertEquals([...loaded].filter((name) => /@noble\/curves|micro-rsa/.test(name)), []);
+  },
+);

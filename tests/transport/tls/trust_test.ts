@@ -54,7 +54,7 @@ Deno.test("a verdict for one role or host does not count for another", () => {
   assertEquals(["kv.test", "other.test"].map(kindAt), ["accepted", "refused"]);
 });
 
-heavy.test("the remembered verdicts are bounded, and a stranger adds none", () => {
+Deno.test("the remembered verdicts are bounded, and a stranger adds none", heavy, () => {
   const trust = new Trust(cert);
   reasonOf(trust, [root]);
   assertEquals(trust.counts.decisions, 0);

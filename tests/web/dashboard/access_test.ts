@@ -8,91 +8,99 @@ import { BrowserPage } from "../../process/browser_page.ts";
 import { needs } from "../../support/needs.ts";
 import { CLOSED, submitsOnEnter } from "./scene.ts";
 
-needs("chromium").test("an operator creates a role and a token, and revokes it", async () => {
-  await using site = new InProcessCluster();
-  const node = await site.start({ ...site.closed, "backup-dir": site.path("backups") });
-  await using page = await BrowserPage.open(`${node.url}/`);
-  const signIn = async (token: string) => {
-    await page.fill("Token", token);
-    await page.click("Sign in");
-  };
-  await signIn(site.root);
-  await page.shows("#store", /Last good backup\s+\d+ s ago/);
-  for (const name of ["Access", "New role"]) await page.click(name);
-  await page.fill("Name", "shop");
-  await page.fill("Prefixes to read", 'shop/\n\ndeno/app/["users"]');
-  await page.fill("Prefixes to write", "shop/*");
-  for (const name of ["metrics", "Save"]) await page.click(name);
-  await page.shows("dialog", /without a star/);
-  await page.fill("Prefixes to write", "shop/");
-  await page.click("Save");
-  await page.shows("#roles", /shop\s[^]*deno\/app\/\["users", …\][^]*metrics/);
-  const { auth } = site.connect(node, { token: site.root });
-  const role = (await auth.roles()).find(({ name }) => name === "shop");
-  assertEquals([role?.read.toSorted(), role?.write], [["deno/app/'users'/", "shop/"], ["shop/"]]);
+Deno.test(
+  "[system] an operator creates a role and a token, and revokes it",
+  needs("chromium"),
+  async () => {
+    await using site = new InProcessCluster();
+    const node = await site.start({ ...site.closed, "backup-dir": site.path("backups") });
+    await using page = await BrowserPage.open(`${node.url}/`);
+    const signIn = async (token: string) => {
+      await page.fill("Token", token);
+      await page.click("Sign in");
+    };
+    await signIn(site.root);
+    await page.shows("#store", /Last good backup\s+\d+ s ago/);
+    for (const name of ["Access", "New role"]) await page.click(name);
+    await page.fill("Name", "shop");
+    await page.fill("Prefixes to read", 'shop/\n\ndeno/app/["users"]');
+    await page.fill("Prefixes to write", "shop/*");
+    for (const name of ["metrics", "Save"]) await page.click(name);
+    await page.shows("dialog", /without a star/);
+    await page.fill("Prefixes to write", "shop/");
+    await page.click("Save");
+    await page.shows("#roles", /shop\s[^]*deno\/app\/\["users", …\][^]*metrics/);
+    const { auth } = site.connect(node, { token: site.root });
+    const role = (await auth.roles()).find(({ name }) => name === "shop");
+    assertEquals([role?.read.toSorted(), role?.write], [["deno/app/'users'/", "shop/"], ["shop/"]]);
 
-  await page.waitFor(CLOSED);
-  await page.click("Edit shop");
-  await page.fill("Namespace to read and write", "deno");
-  await page.click("Save");
-  await page.shows("dialog", /name is reserved/);
-  await page.fill("Namespace to read and write", "shop");
-  await page.click("Save");
-  await page.waitFor(CLOSED);
-  assertEquals((await auth.roles()).find(({ name }) => name === "shop")?.write.toSorted(), [
-    "deno/shop/",
-    "raftkv/elections/shop%2F",
-    "raftkv/locks/shop%2F",
-    "shop/",
-  ]);
+    await page.waitFor(CLOSED);
+    await page.click("Edit shop");
+    await page.fill("Namespace to read and write", "deno");
+    await page.click("Save");
+    await page.shows("dialog", /name is reserved/);
+    await page.fill("Namespace to read and write", "shop");
+    await page.click("Save");
+    await page.waitFor(CLOSED);
+    assertEquals((await auth.roles()).find(({ name }) => name === "shop")?.write.toSorted(), [
+      "deno/shop/",
+      "raftkv/elections/shop%2F",
+      "raftkv/locks/shop%2F",
+      "shop/",
+    ]);
 
-  await page.click("New token");
-  await page.fill("Name", "till");
-  for (const name of ["shop", "After a time"]) await page.click(name);
-  await page.fill("Time to live", "30");
-  await assertAccessible(page);
-  await page.click("Create");
-  await page.shows("dialog", /^Created till/);
-  const token = await page.evaluate<string>(`document.querySelector("dialog input").value`);
-  await page.click("Close");
-  await page.shows("#tokens", /till\s+shop\s+\d+ \w+ \d{4}/);
-  for (const name of ["New token", "A client certificate", "shop"]) await page.click(name);
-  await page.fill("Name", "web");
-  await page.fill("Common name", "web.test");
-  await page.click("Create");
-  await page.shows("#tokens", /web\s+certificate web\.test\s+shop/);
-  await page.waitFor(CLOSED);
-  await page.emulate({ width: 390, colorScheme: "dark" });
-  await assertAccessible(page);
-  const till = site.connect(node, { token });
-  await till.put("shop/a", 1);
+    await page.click("New token");
+    await page.fill("Name", "till");
+    for (const name of ["shop", "After a time"]) await page.click(name);
+    await page.fill("Time to live", "30");
+    await assertAccessible(page);
+    await page.click("Create");
+    await page.shows("dialog", /^Created till/);
+    const token = await page.evaluate<string>(`document.querySelector("dialog input").value`);
+    await page.click("Close");
+    await page.shows("#tokens", /till\s+shop\s+\d+ \w+ \d{4}/);
+    for (const name of ["New token", "A client certificate", "shop"]) await page.click(name);
+    await page.fill("Name", "web");
+    await page.fill("Common name", "web.test");
+    await page.click("Create");
+    await page.shows("#tokens", /web\s+certificate web\.test\s+shop/);
+    await page.waitFor(CLOSED);
+    await page.emulate({ width: 390, colorScheme: "dark" });
+    await assertAccessible(page);
+    const till = site.connect(node, { token });
+    await till.put("shop/a", 1);
 
-  await page.click("Sign out");
-  await signIn(token);
-  await page.shows("main", /needs the right tokens/);
-  assertFalse(await page.offers("Access"));
-  await page.click("Sign out");
-  await signIn(site.root);
-  for (const name of ["Revoke till", "Revoke"]) await page.click(name);
-  await page.waitFor(CLOSED);
-  assertEquals((await assertRejects(() => till.get("shop/a"), KvError)).code, "unauthenticated");
-  for (const name of ["Delete shop", "Delete"]) await page.click(name);
-  await page.waitFor(CLOSED);
-  assertEquals((await auth.roles()).map(({ name }) => name), ["root"]);
-  assertEquals(page.errors, []);
-});
+    await page.click("Sign out");
+    await signIn(token);
+    await page.shows("main", /needs the right tokens/);
+    assertFalse(await page.offers("Access"));
+    await page.click("Sign out");
+    await signIn(site.root);
+    for (const name of ["Revoke till", "Revoke"]) await page.click(name);
+    await page.waitFor(CLOSED);
+    assertEquals((await assertRejects(() => till.get("shop/a"), KvError)).code, "unauthenticated");
+    for (const name of ["Delete shop", "Delete"]) await page.click(name);
+    await page.waitFor(CLOSED);
+    assertEquals((await auth.roles()).map(({ name }) => name), ["root"]);
+    assertEquals(page.errors, []);
+  },
+);
 
-needs("chromium").test("Enter beside the prefixes of a role does not save it", async () => {
-  await using site = new InProcessCluster();
-  const { url } = await site.start(site.closed);
-  await using page = await BrowserPage.open(`${url}/`);
-  await page.fill("Token", site.root);
-  for (const name of ["Sign in", "Access", "New role"]) await page.click(name);
-  await page.fill("Name", "shop");
-  assertFalse(await submitsOnEnter(page));
-  await page.fill("Prefixes to write", "shop/");
-  for (const key of ["Enter", "x", "Tab"]) await page.press(key);
-  assertFalse(await submitsOnEnter(page));
-  await page.click("Save");
-  await page.shows("#roles", /shop\/\s+x/);
-});
+Deno.test(
+  "[system] Enter beside the prefixes of a role does not save it",
+  needs("chromium"),
+  async () => {
+    await using site = new InProcessCluster();
+    const { url } = await site.start(site.closed);
+    await using page = await BrowserPage.open(`${url}/`);
+    await page.fill("Token", site.root);
+    for (const name of ["Sign in", "Access", "New role"]) await page.click(name);
+    await page.fill("Name", "shop");
+    assertFalse(await submitsOnEnter(page));
+    await page.fill("Prefixes to write", "shop/");
+    for (const key of ["Enter", "x", "Tab"]) await page.press(key);
+    assertFalse(await submitsOnEnter(page));
+    await page.click("Save");
+    await page.shows("#roles", /shop\/\s+x/);
+  },
+);

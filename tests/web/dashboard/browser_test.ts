@@ -11,7 +11,7 @@ import { needs } from "../../support/needs.ts";
 /** Long enough to keep the leader on a busy machine; the end of its process is detected at once. */
 const FLAGS = ["--election-timeout-ms-min", "4000", "--election-timeout-ms-max", "4500"];
 
-needs("chromium").test("the dashboard of a follower", async (test) => {
+Deno.test("[system] the dashboard of a follower", needs("chromium"), async (test) => {
   await using cluster = await Cluster.start(FLAGS);
   const leader = await cluster.leader();
   const node = cluster.nodes.find((each) => each !== leader)!;

@@ -311,16 +311,20 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   },
 };
 
-needs("chromium").test("the editor, folders and search of the dashboard", async (test) => {
-  await using site = new InProcessCluster();
-  const { url } = await site.start({ data: ":memory:" });
-  await using kv = connect({ endpoints: [url], timeoutMs: 60_000 });
-  await using page = await BrowserPage.open(`${url}/`);
-  await page.emulate({ width: 1360 });
-  const show = (fragment: string) => page.evaluate(`location.hash = ${JSON.stringify(fragment)}`);
-  for (const [name, step] of Object.entries(STEPS)) {
-    // A step begins where the one before it has ended.
-    if (!await test.step(name, () => step({ kv, url, page, show }))) return;
-  }
-  assertEquals(page.errors, []);
-});
+Deno.test(
+  "[system] the editor, folders and search of the dashboard",
+  needs("chromium"),
+  async (test) => {
+    await using site = new InProcessCluster();
+    const { url } = await site.start({ data: ":memory:" });
+    await using kv = connect({ endpoints: [url], timeoutMs: 60_000 });
+    await using page = await BrowserPage.open(`${url}/`);
+    await page.emulate({ width: 1360 });
+    const show = (fragment: string) => page.evaluate(`location.hash = ${JSON.stringify(fragment)}`);
+    for (const [name, step] of Object.entries(STEPS)) {
+      // A step begins where the one before it has ended.
+      if (!await test.step(name, () => step({ kv, url, page, show }))) return;
+    }
+    assertEquals(page.errors, []);
+  },
+);

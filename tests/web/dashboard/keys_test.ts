@@ -173,7 +173,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   },
 };
 
-needs("chromium").test("the keys in the dashboard", async (test) => {
+Deno.test("[system] the keys in the dashboard", needs("chromium"), async (test) => {
   await using site = new InProcessCluster();
   const node = await site.start({ data: ":memory:", "quota-bytes": `${8 * 2 ** 20}` });
   await using kv = connect({ endpoints: [node.url], timeoutMs: 60_000 });

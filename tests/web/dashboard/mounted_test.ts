@@ -6,21 +6,25 @@ import { Hono } from "hono";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { needs } from "../../support/needs.ts";
 
-needs("chromium").test("the dashboard reads and writes under a path, and stays there", async () => {
-  await using kv = await RaftKV.open();
-  await kv.put("greeting", "hello");
-  const outside: string[] = [];
-  const app = new Hono().route("/apps/store", kv.node.app).notFound((c) => {
-    outside.push(c.req.path);
-    return c.body(null, 404);
-  });
-  await using server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, app.fetch);
-  await using page = await BrowserPage.open(`http://127.0.0.1:${server.addr.port}/apps/store/`);
-  await page.shows("#nodes", /leader/);
-  for (const name of ["Keys", "greeting", "Edit"]) await page.click(name);
-  await page.fill("Value", "goodbye");
-  await page.click("Save");
-  await page.shows("#key pre", /goodbye/);
-  assertEquals((await kv.get("greeting"))?.value, "goodbye");
-  assertEquals(outside, []);
-});
+Deno.test(
+  "[system] the dashboard reads and writes under a path, and stays there",
+  needs("chromium"),
+  async () => {
+    await using kv = await RaftKV.open();
+    await kv.put("greeting", "hello");
+    const outside: string[] = [];
+    const app = new Hono().route("/apps/store", kv.node.app).notFound((c) => {
+      outside.push(c.req.path);
+      return c.body(null, 404);
+    });
+    await using server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, app.fetch);
+    await using page = await BrowserPage.open(`http://127.0.0.1:${server.addr.port}/apps/store/`);
+    await page.shows("#nodes", /leader/);
+    for (const name of ["Keys", "greeting", "Edit"]) await page.click(name);
+    await page.fill("Value", "goodbye");
+    await page.click("Save");
+    await page.shows("#key pre", /goodbye/);
+    assertEquals((await kv.get("greeting"))?.value, "goodbye");
+    assertEquals(outside, []);
+  },
+);

@@ -6,8 +6,9 @@ import { ClusterTask } from "../../process/cluster_task.ts";
 import { until } from "../../support/harness/until.ts";
 import { needs } from "../../support/needs.ts";
 
-needs("chromium").test(
-  "a newcomer is told who leads and why, and stops the leader in the playground",
+Deno.test(
+  "[system] a newcomer is told who leads and why, and stops the leader in the playground",
+  needs("chromium"),
   async () => {
     await using place = new ClusterTask();
     await place.up();

@@ -27,62 +27,69 @@ async function assertFirstScreen(page: BrowserPage, action: string): Promise<voi
   assertEquals(await page.evaluate(actions), [action]);
 }
 
-needs("chromium").test("a leader that died before the page was opened", async (test) => {
-  await using cluster = await Cluster.startSteady();
-  const dead = await cluster.leader();
-  const [node, other] = cluster.nodes.filter((each) => each !== dead);
-  await until("a link to the leader", async () => {
-    return (await node!.client.status()).nodes.every(({ reachable }) => reachable);
-  });
-  const beforeMs = Date.now();
-  await dead.kill();
-  await cluster.leader();
-  const afterMs = Date.now();
-  await using page = await BrowserPage.open(`${node!.url}/`);
-  const health = async (...nodes: readonly { readonly url: string }[]) =>
-    (await raftkv(["health", "--endpoints", nodes.map(({ url }) => url).join()])).stdout;
-  const EXACT = new RegExp(`${dead.id} does not respond\\. Since (\\S+) \\(\\d+ \\w+\\)`);
+Deno.test(
+  "[system] a leader that died before the page was opened",
+  needs("chromium"),
+  async (test) => {
+    await using cluster = await Cluster.startSteady();
+    const dead = await cluster.leader();
+    const [node, other] = cluster.nodes.filter((each) => each !== dead);
+    await until("a link to the leader", async () => {
+      return (await node!.client.status()).nodes.every(({ reachable }) => reachable);
+    });
+    const beforeMs = Date.now();
+    await dead.kill();
+    await cluster.leader();
+    const afterMs = Date.now();
+    await using page = await BrowserPage.open(`${node!.url}/`);
+    const health = async (...nodes: readonly { readonly url: string }[]) =>
+      (await raftkv(["health", "--endpoints", nodes.map(({ url }) => url).join()])).stdout;
+    const EXACT = new RegExp(`${dead.id} does not respond\\. Since (\\S+) \\(\\d+ \\w+\\)`);
 
-  await test.step("the first screen says since when, as raftkv health does", async () => {
-    await page.shows("#summary", /^Degraded/);
-    await page.shows("#summary", EXACT);
-    const since = await page.evaluate<string>(`document.querySelector(".problem time").dateTime`);
-    assert(beforeMs <= Date.parse(since) && Date.parse(since) <= afterMs, since);
-    assertEquals(EXACT.exec(await health(node!))?.[1], since.replace(/\.\d+/, ""));
-    await page.shows("#events", new RegExp(`lost its link to ${dead.id}`));
-    await assertFirstScreen(page, `Bring ${dead.id} back…`);
-    assertFalse(/What if|Why n\d leads|majority/.test(await page.textOf("main")));
-  });
+    await test.step("the first screen says since when, as raftkv health does", async () => {
+      await page.shows("#summary", /^Degraded/);
+      await page.shows("#summary", EXACT);
+      const since = await page.evaluate<string>(`document.querySelector(".problem time").dateTime`);
+      assert(beforeMs <= Date.parse(since) && Date.parse(since) <= afterMs, since);
+      assertEquals(EXACT.exec(await health(node!))?.[1], since.replace(/\.\d+/, ""));
+      await page.shows("#events", new RegExp(`lost its link to ${dead.id}`));
+      await assertFirstScreen(page, `Bring ${dead.id} back…`);
+      assertFalse(/What if|Why n\d leads|majority/.test(await page.textOf("main")));
+    });
 
-  await test.step("the main action leads to the steps, and on to a replacement", async () => {
-    await page.click(`Bring ${dead.id} back…`);
-    await page.shows("dialog", new RegExp(`Start it[^]*raftkv health --node ${dead.url}`));
-    await assertAccessible(page);
-    await page.click(`Replace ${dead.id}…`);
-    await page.shows("dialog", /is removed once the new node has caught up/);
-    await page.click("Cancel");
-    await page.waitFor(CLOSED);
-  });
+    await test.step("the main action leads to the steps, and on to a replacement", async () => {
+      await page.click(`Bring ${dead.id} back…`);
+      await page.shows("dialog", new RegExp(`Start it[^]*raftkv health --node ${dead.url}`));
+      await assertAccessible(page);
+      await page.click(`Replace ${dead.id}…`);
+      await page.shows("dialog", /is removed once the new node has caught up/);
+      await page.click("Cancel");
+      await page.waitFor(CLOSED);
+    });
 
-  await test.step("on other pages the status is one line, which leads to the details", async () => {
-    await page.click("Leases");
-    await page.shows("#summary", /^Degraded.*\s+Details$/);
-    assertLess(await page.evaluate<number>(`document.querySelector("#summary").offsetHeight`), 36);
-    await page.click("Details");
-    await page.shows("#summary", EXACT);
-  });
+    await test.step("on other pages the status is one line, which leads to the details", async () => {
+      await page.click("Leases");
+      await page.shows("#summary", /^Degraded.*\s+Details$/);
+      assertLess(
+        await page.evaluate<number>(`document.querySelector("#summary").offsetHeight`),
+        36,
+      );
+      await page.click("Details");
+      await page.shows("#summary", EXACT);
+    });
 
-  await test.step("a node that has started later says that it may be longer", async () => {
-    await node!.kill();
-    node!.start();
-    await page.shows("#summary", /does not respond\. Since \S+ or earlier \(at least \d+ \w+\)/);
-    await until("both to respond", async () => !/no response/.test(await health(node!, other!)));
-    assertMatch(await health(node!, other!), EXACT);
-  });
-  assertEquals(page.errors, []);
-});
+    await test.step("a node that has started later says that it may be longer", async () => {
+      await node!.kill();
+      node!.start();
+      await page.shows("#summary", /does not respond\. Since \S+ or earlier \(at least \d+ \w+\)/);
+      await until("both to respond", async () => !/no response/.test(await health(node!, other!)));
+      assertMatch(await health(node!, other!), EXACT);
+    });
+    assertEquals(page.errors, []);
+  },
+);
 
-needs("chromium").test("a store that fills up", async (test) => {
+Deno.test("[system] a store that fills up", needs("chromium"), async (test) => {
   await using site = new InProcessCluster();
   const node = await site.start({ ...site.closed, "quota-bytes": `${2 ** 20}` });
   const client = site.connect(node, { token: site.root });

@@ -11,90 +11,97 @@ import { CLOSED } from "./scene.ts";
 
 const HOUR_MS = 3_600_000;
 
-needs("chromium").test("an operator finds, retries and discards failed jobs", async (test) => {
-  await using site = new InProcessCluster();
-  const node = await site.start(site.closed);
-  const options = { endpoints: [node.url], token: site.root, timeoutMs: 60_000 };
-  await using mail = await openKv({ ...options, database: "mail" });
-  await using images = await openKv({ ...options, database: "images" });
-  await using page = await BrowserPage.open(`${node.url}/#queues`);
-  const signIn = async (token: string) => {
-    await page.fill("Token", token);
-    await page.click("Sign in");
-  };
-  const newestId = async () => (await page.shows(".messages li", /attempt · (\S+)/))[1];
+Deno.test(
+  "[system] an operator finds, retries and discards failed jobs",
+  needs("chromium"),
+  async (test) => {
+    await using site = new InProcessCluster();
+    const node = await site.start(site.closed);
+    const options = { endpoints: [node.url], token: site.root, timeoutMs: 60_000 };
+    await using mail = await openKv({ ...options, database: "mail" });
+    await using images = await openKv({ ...options, database: "images" });
+    await using page = await BrowserPage.open(`${node.url}/#queues`);
+    const signIn = async (token: string) => {
+      await page.fill("Token", token);
+      await page.click("Sign in");
+    };
+    const newestId = async () => (await page.shows(".messages li", /attempt · (\S+)/))[1];
 
-  await test.step("without a queue the page says how one begins", async () => {
-    await signIn(site.root);
-    await page.shows("main", /There are no queues\. .*enqueue/);
-  });
+    await test.step("without a queue the page says how one begins", async () => {
+      await signIn(site.root);
+      await page.shows("main", /There are no queues\. .*enqueue/);
+    });
 
-  await test.step("the page of the cluster leads to a queue that is stuck", async () => {
-    const time = new Date(Date.now() - 3 * HOUR_MS).toISOString();
-    await images.set(["raftkv:queue", "ready", time, "0", "0"], { value: { file: "a.png" } });
-    await images.enqueue("later", { delay: HOUR_MS });
-    await page.click("Cluster");
-    await page.shows("#queue-notice", /^Queue images: A message has waited for 3 h\./);
-    await page.click("Show the messages");
-    await page.shows("#queue-list", /images\s+1\s+3 h\s+0\s+1\s+0$/);
-    await page.shows("#oldest", /No listener is taking messages[^]*\{ file: "a\.png" \}/);
-  });
+    await test.step("the page of the cluster leads to a queue that is stuck", async () => {
+      const time = new Date(Date.now() - 3 * HOUR_MS).toISOString();
+      await images.set(["raftkv:queue", "ready", time, "0", "0"], { value: { file: "a.png" } });
+      await images.enqueue("later", { delay: HOUR_MS });
+      await page.click("Cluster");
+      await page.shows("#queue-notice", /^Queue images: A message has waited for 3 h\./);
+      await page.click("Show the messages");
+      await page.shows("#queue-list", /images\s+1\s+3 h\s+0\s+1\s+0$/);
+      await page.shows("#oldest", /No listener is taking messages[^]*\{ file: "a\.png" \}/);
+    });
 
-  await test.step("failed messages have their errors, as text, in pages", async () => {
-    await failAll(mail, Array.from({ length: 24 }, (_, at) => at));
-    await failAll(mail, [{ to: "<img src=x>", n: 1n }], { error: "<img src=x>\u202e" });
-    await page.click("Cluster");
-    await page.shows(
-      "#queue-notice",
-      /^2 queues: 25 messages failed, the first \d+ \w+ ago\. A message/,
-    );
-    await page.click("Queues");
-    await page.shows(".messages", /^"Error: <img src=x>\\u202e"\s+\{ to: "<img src=x>", n: 1n \}/);
-    assertFalse(await page.evaluate(`!!document.querySelector("main img")`));
-    for (const screen of [{ width: 390, colorScheme: "dark" }, { width: 1360 }] as const) {
-      await page.emulate(screen);
+    await test.step("failed messages have their errors, as text, in pages", async () => {
+      await failAll(mail, Array.from({ length: 24 }, (_, at) => at));
+      await failAll(mail, [{ to: "<img src=x>", n: 1n }], { error: "<img src=x>\u202e" });
+      await page.click("Cluster");
+      await page.shows(
+        "#queue-notice",
+        /^2 queues: 25 messages failed, the first \d+ \w+ ago\. A message/,
+      );
+      await page.click("Queues");
+      await page.shows(
+        ".messages",
+        /^"Error: <img src=x>\\u202e"\s+\{ to: "<img src=x>", n: 1n \}/,
+      );
+      assertFalse(await page.evaluate(`!!document.querySelector("main img")`));
+      for (const screen of [{ width: 390, colorScheme: "dark" }, { width: 1360 }] as const) {
+        await page.emulate(screen);
+        await assertAccessible(page);
+      }
+      await page.click("Older");
+      await page.waitFor(`document.querySelectorAll(".messages li").length === 5`);
+      await page.click("Newest");
+      await page.waitFor(`document.querySelectorAll(".messages li").length === 20`);
+    });
+
+    await test.step("one click retries a message", async () => {
+      await page.click(`Retry ${await newestId()}`);
+      await page.shows("#failed", /Retried 1 message\./);
+      assertEquals(await drain(mail), [{ to: "<img src=x>", n: 1n }]);
+      await page.shows(".messages", /^Error: No route to host/);
+    });
+
+    await test.step("discarding asks first", async () => {
+      const id = await newestId();
+      for (const name of [`Discard ${id}`, "Cancel"]) await page.click(name);
+      await page.waitFor(CLOSED);
+      assertEquals((await mail.queueStats()).failed, 24);
+      for (const name of [`Discard ${id}`, "Discard"]) await page.click(name);
+      await page.shows("#failed", /Discarded 1 message\./);
+      await page.shows("#queue-list", /23$/);
+    });
+
+    await test.step("a change of all messages spares those that fail after the question", async () => {
+      await page.click("Retry all");
+      await page.shows("dialog", /^Retry 23 failed messages of mail\?/);
       await assertAccessible(page);
-    }
-    await page.click("Older");
-    await page.waitFor(`document.querySelectorAll(".messages li").length === 5`);
-    await page.click("Newest");
-    await page.waitFor(`document.querySelectorAll(".messages li").length === 20`);
-  });
+      await failAll(mail, ["unseen"]);
+      await page.click("Retry");
+      await page.shows("#failed", /Retried 23 messages\./);
+      assertEquals([(await drain(mail)).length, (await mail.queueStats()).failed], [23, 1]);
+    });
 
-  await test.step("one click retries a message", async () => {
-    await page.click(`Retry ${await newestId()}`);
-    await page.shows("#failed", /Retried 1 message\./);
-    assertEquals(await drain(mail), [{ to: "<img src=x>", n: 1n }]);
-    await page.shows(".messages", /^Error: No route to host/);
-  });
-
-  await test.step("discarding asks first", async () => {
-    const id = await newestId();
-    for (const name of [`Discard ${id}`, "Cancel"]) await page.click(name);
-    await page.waitFor(CLOSED);
-    assertEquals((await mail.queueStats()).failed, 24);
-    for (const name of [`Discard ${id}`, "Discard"]) await page.click(name);
-    await page.shows("#failed", /Discarded 1 message\./);
-    await page.shows("#queue-list", /23$/);
-  });
-
-  await test.step("a change of all messages spares those that fail after the question", async () => {
-    await page.click("Retry all");
-    await page.shows("dialog", /^Retry 23 failed messages of mail\?/);
-    await assertAccessible(page);
-    await failAll(mail, ["unseen"]);
-    await page.click("Retry");
-    await page.shows("#failed", /Retried 23 messages\./);
-    assertEquals([(await drain(mail)).length, (await mail.queueStats()).failed], [23, 1]);
-  });
-
-  await test.step("a token that may only read one queue sees that, and no action", async () => {
-    const { auth } = site.connect(node, { token: site.root });
-    await auth.putRole("mail", { read: ["deno/mail/'raftkv:queue'/"] });
-    await page.click("Sign out");
-    await signIn((await auth.createToken("viewer", { roles: ["mail"] })).token);
-    await page.shows(".messages", /"unseen"/);
-    assertFalse(/images|Retry|Discard/.test(await page.textOf("main")));
-  });
-  assertEquals(page.errors, []);
-});
+    await test.step("a token that may only read one queue sees that, and no action", async () => {
+      const { auth } = site.connect(node, { token: site.root });
+      await auth.putRole("mail", { read: ["deno/mail/'raftkv:queue'/"] });
+      await page.click("Sign out");
+      await signIn((await auth.createToken("viewer", { roles: ["mail"] })).token);
+      await page.shows(".messages", /"unseen"/);
+      assertFalse(/images|Retry|Discard/.test(await page.textOf("main")));
+    });
+    assertEquals(page.errors, []);
+  },
+);

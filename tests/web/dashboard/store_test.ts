@@ -24,7 +24,7 @@ const stored = (encoding: Encoding) => (text: string) => ({
   encoding,
 });
 
-heavy.test("a value that is edited without a change is stored as it was", async () => {
+Deno.test("a value that is edited without a change is stored as it was", heavy, async () => {
   const { put, request } = appUnderTest();
   const values = fc.oneof(
     fc.string({ unit: fc.constantFrom(...'a"\\\r\n\t\0\ufeff\u202e') }).map(stored("text")),

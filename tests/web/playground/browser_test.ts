@@ -146,7 +146,7 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
   },
 };
 
-needs("chromium").test("the playground in a browser", async (test) => {
+Deno.test("[system] the playground in a browser", needs("chromium"), async (test) => {
   await using cluster = await Cluster.start();
   await using page = await BrowserPage.open("about:blank");
   await page.emulate({ width: 1440 });

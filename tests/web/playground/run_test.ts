@@ -107,7 +107,7 @@ Deno.test("a dropped message does not arrive, and the leader sends it again", ()
   );
 });
 
-heavy.test("no sequence of actions breaks a rule or raises a false alarm", () => {
+Deno.test("no sequence of actions breaks a rule or raises a false alarm", heavy, () => {
   const actions = [
     ...["write A", "write A", "read A", "stale-read A", "kill A", "restart A", "restart A"],
     ...["pause A", "resume A", "resume A", "timeout A", "clock A 4", "clock A 0.25", "clock A 1"],

@@ -31,25 +31,29 @@ Deno.test("health does not say ok while the memory quota is full, and fails if a
   assertEquals([await codeOn("critical"), await codeOn("warning"), await codeOn("x")], [0, 1, 2]);
 });
 
-heavy.test("health lists a node's findings, which need a token and fail it only with a flag", async () => {
-  await using site = new InProcessCluster();
-  const { url } = await site.start({ ...site.tls, ...site.closed });
-  const health = (...flags: string[]) =>
-    raftkv(["health", "--node", url, "--cacert", site.path("ca.crt"), ...flags]);
-  const token = ["--token-file", site.path("root.token")];
-  await until("a leader", async () => (await health()).code === 0);
-  assertStringIncludes((await health()).stderr, "cannot look for findings: ");
-  assertStringIncludes((await health()).stdout, "  ok (writes not checked)  ");
-  assertEquals((await health("--strict")).code, 1);
-  assertEquals((await health("--fail-on", "critical")).code, 1);
+Deno.test(
+  "health lists a node's findings, which need a token and fail it only with a flag",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const { url } = await site.start({ ...site.tls, ...site.closed });
+    const health = (...flags: string[]) =>
+      raftkv(["health", "--node", url, "--cacert", site.path("ca.crt"), ...flags]);
+    const token = ["--token-file", site.path("root.token")];
+    await until("a leader", async () => (await health()).code === 0);
+    assertStringIncludes((await health()).stderr, "cannot look for findings: ");
+    assertStringIncludes((await health()).stdout, "  ok (writes not checked)  ");
+    assertEquals((await health("--strict")).code, 1);
+    assertEquals((await health("--fail-on", "critical")).code, 1);
 
-  const { code, stdout } = await health(...token);
-  assertEquals(code, 0);
-  assertMatch(stdout, /^critical: The certificate "CN=n1" .* expires in 23 h\.\n {2}Renew it/m);
-  assertEquals((await health(...token, "--strict")).code, 1);
-  const [{ findings }] = JSON.parse((await health(...token, "--json")).stdout);
-  assertEquals(findings[0].kind, "certificate");
-});
+    const { code, stdout } = await health(...token);
+    assertEquals(code, 0);
+    assertMatch(stdout, /^critical: The certificate "CN=n1" .* expires in 23 h\.\n {2}Renew it/m);
+    assertEquals((await health(...token, "--strict")).code, 1);
+    const [{ findings }] = JSON.parse((await health(...token, "--json")).stdout);
+    assertEquals(findings[0].kind, "certificate");
+  },
+);
 
 Deno.test("health does not say ok of a leader that has not noticed the loss of its majority", async () => {
   const leader = { nodeId: "n1", clusterId: "c1", leaderId: "n1" };
@@ -68,7 +72,7 @@ Deno.test("health does not say ok of a leader that has not noticed the loss of i
   assertEquals([code, stdout.split("  ")[1]], [1, "refuses writes (no leader)"]);
 });
 
-heavy.test("any node knows the disks and certificates of all", async () => {
+Deno.test("any node knows the disks and certificates of all", heavy, async () => {
   await using site = new InProcessCluster(withTls());
   await foundStore(site, "key", IDS);
   const client = clientOf(site, "n1");

@@ -37,35 +37,42 @@ Deno.test("a dry run names the values that the real run replaces, on standard er
     );
   }));
 
-heavy.test("a dry run stops where the real run stops, and the advised --skip gets past that", () =>
-  withNode(async ({ kv, command }) => {
-    const nested = (depth: number) => "[".repeat(depth) + "]".repeat(depth);
-    const text = (length: number, part = "x") => `"${part.repeat(length)}"`;
-    const cases: (readonly [key: string, json: string, isStored: boolean])[] = [
-      ["b", text(2 ** 20), true],
-      ["b", text(2 ** 20 + 1), false],
-      ["b", text(2 ** 19 + 1, "é"), false],
-      ["b", text(300_000, "\\u0001"), false],
-      ["b", nested(100), true],
-      ["b", nested(101), false],
-      ["b".repeat(2_048), "1", true],
-      ["b".repeat(2_049), "1", false],
-      ["", "1", false],
-    ];
-    for (const [key, json, isStored] of cases) {
-      const stdin = `{"a": 1,\n"${key}": ${json},\n"c": 3}`;
-      const dry = await command("import - --dry-run", { stdin });
-      const real = await command("import -", { stdin });
-      const found = [dry.code, /would stop at .* of line 2/.test(dry.stderr), real.code];
-      assertEquals(found, [0, !isStored, isStored ? 0 : 1], `${key.length} ${json.length}`);
-      if (isStored) continue;
-      await kv.delete("c");
-      const [skip] = /--skip \d+(?=\n)/.exec(real.stderr)!;
-      assertEquals((await command(`import - ${skip}`, { stdin })).code, 0, real.stderr);
-      assertEquals((await kv.get("c"))?.value, 3);
-      assertMatch((await command(`import - ${skip} --dry-run`, { stdin })).stdout, /store 1 pair,/);
-    }
-  }));
+Deno.test(
+  "a dry run stops where the real run stops, and the advised --skip gets past that",
+  heavy,
+  () =>
+    withNode(async ({ kv, command }) => {
+      const nested = (depth: number) => "[".repeat(depth) + "]".repeat(depth);
+      const text = (length: number, part = "x") => `"${part.repeat(length)}"`;
+      const cases: (readonly [key: string, json: string, isStored: boolean])[] = [
+        ["b", text(2 ** 20), true],
+        ["b", text(2 ** 20 + 1), false],
+        ["b", text(2 ** 19 + 1, "é"), false],
+        ["b", text(300_000, "\\u0001"), false],
+        ["b", nested(100), true],
+        ["b", nested(101), false],
+        ["b".repeat(2_048), "1", true],
+        ["b".repeat(2_049), "1", false],
+        ["", "1", false],
+      ];
+      for (const [key, json, isStored] of cases) {
+        const stdin = `{"a": 1,\n"${key}": ${json},\n"c": 3}`;
+        const dry = await command("import - --dry-run", { stdin });
+        const real = await command("import -", { stdin });
+        const found = [dry.code, /would stop at .* of line 2/.test(dry.stderr), real.code];
+        assertEquals(found, [0, !isStored, isStored ? 0 : 1], `${key.length} ${json.length}`);
+        if (isStored) continue;
+        await kv.delete("c");
+        const [skip] = /--skip \d+(?=\n)/.exec(real.stderr)!;
+        assertEquals((await command(`import - ${skip}`, { stdin })).code, 0, real.stderr);
+        assertEquals((await kv.get("c"))?.value, 3);
+        assertMatch(
+          (await command(`import - ${skip} --dry-run`, { stdin })).stdout,
+          /store 1 pair,/,
+        );
+      }
+    }),
+);
 
 Deno.test("--skip gets past a line that cannot be read", () =>
   withNode(async ({ kv, command }) => {
@@ -94,7 +101,7 @@ Deno.test("a dry run tells what the token forbids, and what it could not check",
     }
   }));
 
-heavy.test("a dry run predicts a full store", () =>
+Deno.test("a dry run predicts a full store", heavy, () =>
   withNode(async ({ command }) => {
     const linesOf = (count: number) =>
       Array.from({ length: count }, (_, at) => `k${at}=${"x".repeat(500_000)}\n`).join("");

@@ -57,51 +57,59 @@ async function twoNodes(site: InProcessCluster, owned: DisposableStack) {
   return { source, target, args };
 }
 
-heavy.test("an import copies keys, leases and the order of locks, above the source's revision", async () => {
-  await using site = new InProcessCluster();
-  using owned = new DisposableStack();
-  const { source, target, args } = await twoNodes(site, owned);
-  const revision = revisionOf(await source.call("range", { key: "any" }));
-  const dry = await raftkv([...args, "--dry-run"]);
-  assertStringIncludes(
-    dry.stdout,
-    `would store 307 keys and 2 leases of etcd's revision ${revision}`,
-  );
-  assertEquals(revisionOf(await target.call("range", { key: "any" })), 1);
+Deno.test(
+  "an import copies keys, leases and the order of locks, above the source's revision",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    using owned = new DisposableStack();
+    const { source, target, args } = await twoNodes(site, owned);
+    const revision = revisionOf(await source.call("range", { key: "any" }));
+    const dry = await raftkv([...args, "--dry-run"]);
+    assertStringIncludes(
+      dry.stdout,
+      `would store 307 keys and 2 leases of etcd's revision ${revision}`,
+    );
+    assertEquals(revisionOf(await target.call("range", { key: "any" })), 1);
 
-  for (const attempt of [1, 2]) {
-    const { stdout, stderr } = await raftkv(args, { isTerminal: true, stdin: "yes\n" });
-    // Only a store that has been written has a history to lose.
-    assertEquals(stderr.includes("the history cannot keep this change"), attempt === 2);
-    assertMatch(stdout, /^stored 307 keys and 2 leases of etcd's revision \d+ in /, stderr);
-    assertStringIncludes(stderr, "% ");
-    assertEquals(await contentsOf(target), await contentsOf(source));
-  }
-  const old = await target.call("range", { ...ALL_KEYS, max_create_revision: revision });
-  assertEquals(old.kvs, undefined);
-  using watch = target.stream("watch", {
-    create_request: { key: "k", start_revision: revision + 1 },
-  });
-  await watch.next();
-  assertEquals((await watch.next())?.canceled, true);
-});
+    for (const attempt of [1, 2]) {
+      const { stdout, stderr } = await raftkv(args, { isTerminal: true, stdin: "yes\n" });
+      // Only a store that has been written has a history to lose.
+      assertEquals(stderr.includes("the history cannot keep this change"), attempt === 2);
+      assertMatch(stdout, /^stored 307 keys and 2 leases of etcd's revision \d+ in /, stderr);
+      assertStringIncludes(stderr, "% ");
+      assertEquals(await contentsOf(target), await contentsOf(source));
+    }
+    const old = await target.call("range", { ...ALL_KEYS, max_create_revision: revision });
+    assertEquals(old.kvs, undefined);
+    using watch = target.stream("watch", {
+      create_request: { key: "k", start_revision: revision + 1 },
+    });
+    await watch.next();
+    assertEquals((await watch.next())?.canceled, true);
+  },
+);
 
-heavy.test("an import names the values that it replaces, before it compacts anything", async () => {
-  await using site = new InProcessCluster();
-  using owned = new DisposableStack();
-  const { target, args } = await twoNodes(site, owned);
-  for (const key of ["large", "unrelated", "\xff\xfe"]) await target.call("put", { key });
-  const dry = await raftkv([...args, "--dry-run"]);
-  assertMatch(dry.stderr, /would replace 2 values: large, .*\n.* the history cannot keep/);
-  const rest = await raftkv([...args, "--dry-run", "--skip", "3", "--json"]);
-  assertMatch(JSON.parse(rest.stderr).warnings[0], /^would replace 1 value: /);
+Deno.test(
+  "an import names the values that it replaces, before it compacts anything",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    using owned = new DisposableStack();
+    const { target, args } = await twoNodes(site, owned);
+    for (const key of ["large", "unrelated", "\xff\xfe"]) await target.call("put", { key });
+    const dry = await raftkv([...args, "--dry-run"]);
+    assertMatch(dry.stderr, /would replace 2 values: large, .*\n.* the history cannot keep/);
+    const rest = await raftkv([...args, "--dry-run", "--skip", "3", "--json"]);
+    assertMatch(JSON.parse(rest.stderr).warnings[0], /^would replace 1 value: /);
 
-  const declined = await raftkv(args, { isTerminal: true, stdin: "no\n" });
-  assertMatch(declined.stderr, /replaces 2 values: large, [^]*Type yes[^]*Nothing was changed/);
-  assertEquals(revisionOf(await target.call("range", { key: "large", revision: 2 })), 4);
-  const { code, stdout } = await raftkv([...args, "--json"]);
-  assertEquals([code, JSON.parse(stdout).replaced], [0, 2]);
-});
+    const declined = await raftkv(args, { isTerminal: true, stdin: "no\n" });
+    assertMatch(declined.stderr, /replaces 2 values: large, [^]*Type yes[^]*Nothing was changed/);
+    assertEquals(revisionOf(await target.call("range", { key: "large", revision: 2 })), 4);
+    const { code, stdout } = await raftkv([...args, "--json"]);
+    assertEquals([code, JSON.parse(stdout).replaced], [0, 2]);
+  },
+);
 
 Deno.test("an import reads one revision, skips ended leases, and tells of later writes", async () => {
   await using site = new InProcessCluster();
@@ -186,51 +194,71 @@ Deno.test("wrong arguments for an import of etcd are refused", async () => {
   }
 });
 
-needs(ETCD).test("etcd is recognized by its URL, and pages adapt to large values", async () => {
-  await using servers = await Servers.start({ isEtcd: true, size: 1 });
-  await using site = new InProcessCluster();
-  const node = await site.start({ data: ":memory:" });
-  using source = new Gateway(servers.urls[0]!);
-  using target = new Gateway(node.url);
-  await fill(source);
-  // They follow many small keys, so that one page would hold them all.
-  const value = "v".repeat(1_400_000);
-  for (let at = 0; at < 50; at++) await source.call("put", { key: `n/${at}`, value });
-  const given = { env: { DENO_KV_ACCESS_TOKEN: "any" } };
-  const { stdout, stderr } = await raftkv(["import", servers.urls[0]!, "--node", node.url], given);
-  assertMatch(stdout, /^stored 357 keys and 2 leases/, stderr);
-  for (const etcd of [source, target]) await etcd.call("deleteRange", prefix("n/"));
-  assertEquals(await contentsOf(target), await contentsOf(source));
-});
+Deno.test(
+  "[system] etcd is recognized by its URL, and pages adapt to large values",
+  needs(ETCD),
+  async () => {
+    await using servers = await Servers.start({ isEtcd: true, size: 1 });
+    await using site = new InProcessCluster();
+    const node = await site.start({ data: ":memory:" });
+    using source = new Gateway(servers.urls[0]!);
+    using target = new Gateway(node.url);
+    await fill(source);
+    // They follow many small keys, so that one page would hold them all.
+    const value = "v".repeat(1_400_000);
+    for (let at = 0; at < 50; at++) await source.call("put", { key: `n/${at}`, value });
+    const given = { env: { DENO_KV_ACCESS_TOKEN: "any" } };
+    const { stdout, stderr } = await raftkv(
+      ["import", servers.urls[0]!, "--node", node.url],
+      given,
+    );
+    assertMatch(stdout, /^stored 357 keys and 2 leases/, stderr);
+    for (const etcd of [source, target]) await etcd.call("deleteRange", prefix("n/"));
+    assertEquals(await contentsOf(target), await contentsOf(source));
+  },
+);
 
-needs(ETCD, ETCDCTL).test("an import passes TLS and the users of both stores", async () => {
-  await using servers = await Servers.start({ isEtcd: true, size: 1, hasTls: true });
-  const [url = "", ca, cert, key] = [
-    ...servers.urls,
-    ...["ca.crt", "client.crt", "client.key"]
-      .map((name) => servers.path(name)),
-  ];
-  for (const line of ["put db/host pg", "user add root:se:cret", "auth enable"]) {
-    const flags = [`--endpoints=${url}`, `--cacert=${ca}`, `--cert=${cert}`, `--key=${key}`];
-    await outputOf(new Program(ETCDCTL, [...flags, "--command-timeout=60s", ...line.split(" ")]));
-  }
-  await using site = new InProcessCluster();
-  const node = await site.start({ ...site.closed, ...site.tls });
-  const cluster = `--node ${node.url} --cacert ${site.path("ca.crt")}`;
-  const root = `--token-file ${site.path("root.token")}`;
-  const attempt = async (flags: string, given?: Given) => {
-    const { stdout, stderr } = await raftkv(`import ${url} ${cluster} ${flags}`.split(" "), given);
-    return stdout + stderr;
-  };
-  const tls = `--etcd-cacert ${ca} --etcd-cert ${cert} --etcd-key ${key}`;
-  assertStringIncludes(await attempt(root), "--etcd-cacert");
-  assertStringIncludes(await attempt(`${root} --etcd-cacert ${ca}`), "--etcd-cert and --etcd-key");
-  assertStringIncludes(await attempt(`${root} ${tls}`), "--user");
-  assertStringIncludes(await attempt(`${root} ${tls} --user root:wrong`), "authentication failed");
-  assertStringIncludes(await attempt(`${tls} --user root:se:cret`), "nothing was stored");
-  assertStringIncludes(await attempt(`${root} ${tls} --user root:se:cret`), "stored 1 key");
-  const env = { RAFTKV_ETCD_PASSWORD: "se:cret" };
-  assertStringIncludes(await attempt(`${root} ${tls} --user root`, { env }), "stored 1 key");
-  const kv = site.connect(node, { token: site.root, tls: { ca: site.read("ca.crt") } });
-  assert((await kv.get("db/host"))?.value === "pg");
-});
+Deno.test(
+  "[system] an import passes TLS and the users of both stores",
+  needs(ETCD, ETCDCTL),
+  async () => {
+    await using servers = await Servers.start({ isEtcd: true, size: 1, hasTls: true });
+    const [url = "", ca, cert, key] = [
+      ...servers.urls,
+      ...["ca.crt", "client.crt", "client.key"]
+        .map((name) => servers.path(name)),
+    ];
+    for (const line of ["put db/host pg", "user add root:se:cret", "auth enable"]) {
+      const flags = [`--endpoints=${url}`, `--cacert=${ca}`, `--cert=${cert}`, `--key=${key}`];
+      await outputOf(new Program(ETCDCTL, [...flags, "--command-timeout=60s", ...line.split(" ")]));
+    }
+    await using site = new InProcessCluster();
+    const node = await site.start({ ...site.closed, ...site.tls });
+    const cluster = `--node ${node.url} --cacert ${site.path("ca.crt")}`;
+    const root = `--token-file ${site.path("root.token")}`;
+    const attempt = async (flags: string, given?: Given) => {
+      const { stdout, stderr } = await raftkv(
+        `import ${url} ${cluster} ${flags}`.split(" "),
+        given,
+      );
+      return stdout + stderr;
+    };
+    const tls = `--etcd-cacert ${ca} --etcd-cert ${cert} --etcd-key ${key}`;
+    assertStringIncludes(await attempt(root), "--etcd-cacert");
+    assertStringIncludes(
+      await attempt(`${root} --etcd-cacert ${ca}`),
+      "--etcd-cert and --etcd-key",
+    );
+    assertStringIncludes(await attempt(`${root} ${tls}`), "--user");
+    assertStringIncludes(
+      await attempt(`${root} ${tls} --user root:wrong`),
+      "authentication failed",
+    );
+    assertStringIncludes(await attempt(`${tls} --user root:se:cret`), "nothing was stored");
+    assertStringIncludes(await attempt(`${root} ${tls} --user root:se:cret`), "stored 1 key");
+    const env = { RAFTKV_ETCD_PASSWORD: "se:cret" };
+    assertStringIncludes(await attempt(`${root} ${tls} --user root`, { env }), "stored 1 key");
+    const kv = site.connect(node, { token: site.root, tls: { ca: site.read("ca.crt") } });
+    assert((await kv.get("db/host"))?.value === "pg");
+  },
+);

@@ -96,7 +96,7 @@ Deno.test("the members of another store do not confirm a change", async () => {
   assertEquals([code, stdout], [3, ""]);
 });
 
-heavy.test("a member reports its own removal", async () => {
+Deno.test("a member reports its own removal", heavy, async () => {
   await using site = new InProcessCluster(JOINING);
   const first = await site.startAt("a");
   for (const name of ["b", "c"]) {

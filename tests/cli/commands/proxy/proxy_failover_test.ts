@@ -1,6 +1,10 @@
 import { bankThrough } from "./proxy_bank.ts";
 import { slow } from "../../../support/needs.ts";
 
-slow.test("killed leaders cause no error, count nothing twice, and end no watch", async () => {
-  await bankThrough(["kill", "kill"]);
-});
+Deno.test(
+  "[system] killed leaders cause no error, count nothing twice, and end no watch",
+  slow,
+  async () => {
+    await bankThrough(["kill", "kill"]);
+  },
+);

@@ -32,8 +32,9 @@ Deno.test("no key writes outside the folder or into a hidden path", () =>
     assertEquals(filesIn(site.path), { ...before, "in/good": "new", "in/both/good": "new" });
   }));
 
-unlessWindows("links").test(
+Deno.test(
   "no key writes through a link, and --delete neither removes nor follows one",
+  unlessWindows("links"),
   () =>
     withNode(async ({ command, kv }) => {
       using site = folderOf({ "outside/file": "safe", "in/old": "1" });
@@ -119,11 +120,14 @@ Deno.test("--delete spares the credentials in use, and what --exclude names by i
     const files = { RAFTKV_TOKEN_FILE: `${folder}/token`, DENO_CERT: `${folder}/ca` };
     await raftkv(line.split(" "), { env: { ...env, ...files } });
     assertEquals(filesIn(site.path), { ...spared, "in/new": "2" });
-    await unlessWindows("links").step(t, "behind a link", async () => {
-      files.RAFTKV_TOKEN_FILE = `${site.path}/link`;
-      Deno.symlinkSync("in/token", files.RAFTKV_TOKEN_FILE);
-      assertEquals((await raftkv(line.split(" "), { env: { ...env, ...files } })).code, 0);
-      assertEquals(filesIn(site.path), { ...spared, "link": "->", "in/new": "2" });
+    await t.step({
+      ...unlessWindows("links").step("behind a link"),
+      fn: async () => {
+        files.RAFTKV_TOKEN_FILE = `${site.path}/link`;
+        Deno.symlinkSync("in/token", files.RAFTKV_TOKEN_FILE);
+        assertEquals((await raftkv(line.split(" "), { env: { ...env, ...files } })).code, 0);
+        assertEquals(filesIn(site.path), { ...spared, "link": "->", "in/new": "2" });
+      },
     });
   }));
 
@@ -151,9 +155,12 @@ Deno.test("--delete refuses the root of the file system in any spelling", async 
     assertEquals([code, stderr.includes("root of the file system")], [2, true], folder);
   };
   for (const folder of ["/", IS_WINDOWS ? "C:\\." : "//.", "/missing/.."]) await refuses(folder);
-  await unlessWindows("links").step(t, "behind a link", async () => {
-    using site = folderOf({});
-    Deno.symlinkSync("/", `${site.path}/link`);
-    await refuses(`${site.path}/link`);
+  await t.step({
+    ...unlessWindows("links").step("behind a link"),
+    fn: async () => {
+      using site = folderOf({});
+      Deno.symlinkSync("/", `${site.path}/link`);
+      await refuses(`${site.path}/link`);
+    },
   });
 });

@@ -56,26 +56,30 @@ Deno.test("a watching pull fails at its start if the token may not read the pref
     assertEquals((await command(`pull p/ ${folder.path} --watch`)).code, 1);
   }));
 
-heavy.test("a watcher deletes nothing after an empty start, even at a higher revision", async () => {
-  await using site = new InProcessCluster();
-  const env = { RAFTKV_ENDPOINTS: site.url("n1") };
-  using folder = folderOf({});
-  const data = site.path("new-volume");
-  const early = site.connect(await site.startAt("n1", { data }));
-  for (const value of ["1", "2", "3"]) await putAll(early, { b: value });
-  await site.stop("n1");
-  await putAll(site.connect(await site.startAt("n1")), { a: "1" });
-  const line = `pull p/ ${folder.path} --watch --delete --settle 1ms --json`;
-  await using pull = startCommand(line, { env });
-  await until("the first pull", () => filesIn(folder.path).a);
-  await site.stop("n1");
-  const kv = site.connect(await site.startAt("n1", { data }));
-  await until("a key of the new store", () => filesIn(folder.path).b);
-  await putAll(kv, { c: "4" });
-  await until("another one", () => filesIn(folder.path).c);
-  assertEquals(filesIn(folder.path), { a: "1", b: "3", c: "4" });
-  assertEquals(pull.surroundings.stderr.text.match(/began empty/g)?.length, 1);
-});
+Deno.test(
+  "a watcher deletes nothing after an empty start, even at a higher revision",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster();
+    const env = { RAFTKV_ENDPOINTS: site.url("n1") };
+    using folder = folderOf({});
+    const data = site.path("new-volume");
+    const early = site.connect(await site.startAt("n1", { data }));
+    for (const value of ["1", "2", "3"]) await putAll(early, { b: value });
+    await site.stop("n1");
+    await putAll(site.connect(await site.startAt("n1")), { a: "1" });
+    const line = `pull p/ ${folder.path} --watch --delete --settle 1ms --json`;
+    await using pull = startCommand(line, { env });
+    await until("the first pull", () => filesIn(folder.path).a);
+    await site.stop("n1");
+    const kv = site.connect(await site.startAt("n1", { data }));
+    await until("a key of the new store", () => filesIn(folder.path).b);
+    await putAll(kv, { c: "4" });
+    await until("another one", () => filesIn(folder.path).c);
+    assertEquals(filesIn(folder.path), { a: "1", b: "3", c: "4" });
+    assertEquals(pull.surroundings.stderr.text.match(/began empty/g)?.length, 1);
+  },
+);
 
 Deno.test("a restore is no empty start, and without ids a lower revision tells of one", async () => {
   const cases: [states: [storeId: string | undefined, revision: number][], breaks: boolean][] = [

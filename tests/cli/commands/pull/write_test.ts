@@ -99,23 +99,27 @@ Deno.test("two pulls may mark the same reload, and delete the same file", async 
   for (const { plan, options } of pulls) await writePlan(plan, options);
 });
 
-unlessWindows("modes").test("a staged secret is never more readable than its target", async () => {
-  using folder = folderOf({ "private/key": "old" });
-  Deno.chmodSync(`${folder.path}/private/key`, 0o400);
-  const { plan, options, own } = planned(folder.path, ["private/key"]);
-  const seen: [folder: string, rightsOfOthers: number][] = [];
-  const look = () => {
-    const name = Object.keys(filesIn(folder.path)).find((name) => name.endsWith(".tmp"))!;
-    seen.push([dirname(name), modeOf(`${folder.path}/${name}`) & 0o077]);
-  };
-  // Whoever opens the file while it is still empty can read what comes later.
-  const { raw } = plan.writes[0]!;
-  const { bytes } = raw;
-  Object.defineProperty(raw, "bytes", { get: () => (look(), bytes) });
-  own.markReload = () => Promise.resolve(look());
-  await writePlan(plan, options);
-  assertEquals(seen, [["private", 0], ["private", 0]]);
-});
+Deno.test(
+  "a staged secret is never more readable than its target",
+  unlessWindows("modes"),
+  async () => {
+    using folder = folderOf({ "private/key": "old" });
+    Deno.chmodSync(`${folder.path}/private/key`, 0o400);
+    const { plan, options, own } = planned(folder.path, ["private/key"]);
+    const seen: [folder: string, rightsOfOthers: number][] = [];
+    const look = () => {
+      const name = Object.keys(filesIn(folder.path)).find((name) => name.endsWith(".tmp"))!;
+      seen.push([dirname(name), modeOf(`${folder.path}/${name}`) & 0o077]);
+    };
+    // Whoever opens the file while it is still empty can read what comes later.
+    const { raw } = plan.writes[0]!;
+    const { bytes } = raw;
+    Object.defineProperty(raw, "bytes", { get: () => (look(), bytes) });
+    own.markReload = () => Promise.resolve(look());
+    await writePlan(plan, options);
+    assertEquals(seen, [["private", 0], ["private", 0]]);
+  },
+);
 
 function modeOf(path: string): number {
   return Deno.statSync(path).mode! & 0o777;

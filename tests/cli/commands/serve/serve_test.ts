@@ -45,21 +45,25 @@ Deno.test("a node by itself serves until it is told to stop", async () => {
   }
 });
 
-needs("bash").test("a node's lines have their time, but where the journal notes it", async () => {
-  const { surroundings, code } = start([], { keepsTime: true });
-  await shown(surroundings, /^INFO {2}n1 (started on)/);
-  surroundings.stop("terminate");
-  await code;
-  const system = new URL("../../../../cli/system.ts", import.meta.url).href;
-  const program = `import { systemContext } from "${system}";
+Deno.test(
+  "[system] a node's lines have their time, but where the journal notes it",
+  needs("bash"),
+  async () => {
+    const { surroundings, code } = start([], { keepsTime: true });
+    await shown(surroundings, /^INFO {2}n1 (started on)/);
+    surroundings.stop("terminate");
+    await code;
+    const system = new URL("../../../../cli/system.ts", import.meta.url).href;
+    const program = `import { systemContext } from "${system}";
     console.log(systemContext("").stdout.keepsTime);`;
-  const outcomes = ["/dev/fd/3", "/dev/null"].map(async (stream) => {
-    // As systemd does: the variable names the device and inode of the stream.
-    const line = `exec 3>&1; JOURNAL_STREAM=$(stat -Lc %d:%i ${stream}) exec "$0" eval "$1"`;
-    return await runOrThrow("bash", ["-c", line, Deno.execPath(), program]);
-  });
-  assertEquals(await Promise.all(outcomes), ["true\n", "false\n"]);
-});
+    const outcomes = ["/dev/fd/3", "/dev/null"].map(async (stream) => {
+      // As systemd does: the variable names the device and inode of the stream.
+      const line = `exec 3>&1; JOURNAL_STREAM=$(stat -Lc %d:%i ${stream}) exec "$0" eval "$1"`;
+      return await runOrThrow("bash", ["-c", line, Deno.execPath(), program]);
+    });
+    assertEquals(await Promise.all(outcomes), ["true\n", "false\n"]);
+  },
+);
 
 Deno.test("a node gives up the right to run programs, whatever it was started with", async () => {
   const { surroundings, code } = start([]);

@@ -51,67 +51,82 @@ Deno.test("save and inspect print the SHA-256 of the whole file", () =>
     })
   ));
 
-heavy.test("a backup restored for three members is a cluster in which everything is there", async () => {
-  await using site = new InProcessCluster({ security: "none" });
-  const { file, clusterId } = await saved(site.files.path);
-  const cluster = site.list();
-  const told = await Promise.all(IDS.map(async (id) => {
-    const args = ["--data", site.path(id), "--id", id, "--cluster", cluster, "--json"];
-    const { code, stdout, stderr } = await raftkv(["snapshot", "restore", file, ...args]);
-    assertEquals([code, stderr], [0, ""]);
-    return JSON.parse(stdout);
-  }));
-  for (const key of ["clusterId", "stateDigest", "firstIndex", "keys"]) {
-    assertEquals(new Set(told.map((each) => each[key])).size, 1, key);
-  }
-  assert(told[0].clusterId !== clusterId && told[0].firstIndex > 1_000_000_000);
-  assertEquals(await readIdentity(site.path("n2")), {
-    clusterId: told[0].clusterId,
-    nodeId: told[1].nodeId,
-  });
-
-  for (const { url } of await site.startMembers()) {
-    // Who had followed the old cluster beyond the backup is told to begin anew.
-    const watch = await fetch(`${url}/v1/watch?prefix=&revision=700`);
-    assertEquals([watch.status, (await watch.json()).error.code], [410, "compacted"]);
-    const client = site.connect({ url });
-    const found = new Map<string, unknown>();
-    for await (const { key, value } of client.list()) found.set(key, value);
-    assertEquals([...found.keys()].filter((key) => !key.startsWith("new/")).length, KEYS + 1);
-    for (let at = 0; at < KEYS; at++) assertEquals(found.get(`key/${at}`), `value ${at}`);
-    await client.put(`new/${url}`, 1);
-  }
-});
-
-heavy.test("inspect tells what is in a backup, and refuses one that is not whole", () =>
-  withFolder(async (folder) => {
-    const { file, clusterId } = await saved(folder);
-    const { code, stdout } = await raftkv(["snapshot", "inspect", file, "--json"]);
-    const json = JSON.parse(stdout);
-    assertEquals([code, json.clusterId, json.keys, json.revision], [0, clusterId, 601, 602]);
-    assertMatch(
-      (await raftkv(["snapshot", "inspect", file])).stdout,
-      /: sound, \d+ bytes of state/,
-    );
-
-    const bytes = await Deno.readFile(file);
-    const cut = `${folder}/cut`;
-    await Deno.writeFile(cut, bytes.subarray(0, bytes.length - 1));
-    const flipped = `${folder}/flipped`;
-    bytes[bytes.length >> 1]! ^= 1;
-    await Deno.writeFile(flipped, bytes);
-    const other = `${folder}/other`;
-    await Deno.writeTextFile(other, '{"key":"a","value":1}\n');
-    for (const path of [cut, flipped, other]) {
-      const place = ["--data", `${folder}/n1`, "--id", "n1", "--cluster", "n1=http://127.0.0.1:1"];
-      for (const args of [["inspect", path], ["restore", path, ...place]]) {
-        const { code, stderr } = await raftkv(["snapshot", ...args]);
-        assertEquals([code, stderr.split("\n").length], [5, 2]);
-        assert(stderr.startsWith(`error: Cannot read backup "${path}" at byte `), stderr);
-      }
+Deno.test(
+  "a backup restored for three members is a cluster in which everything is there",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster({ security: "none" });
+    const { file, clusterId } = await saved(site.files.path);
+    const cluster = site.list();
+    const told = await Promise.all(IDS.map(async (id) => {
+      const args = ["--data", site.path(id), "--id", id, "--cluster", cluster, "--json"];
+      const { code, stdout, stderr } = await raftkv(["snapshot", "restore", file, ...args]);
+      assertEquals([code, stderr], [0, ""]);
+      return JSON.parse(stdout);
+    }));
+    for (const key of ["clusterId", "stateDigest", "firstIndex", "keys"]) {
+      assertEquals(new Set(told.map((each) => each[key])).size, 1, key);
     }
-    assertEquals([...Deno.readDirSync(folder)].some(({ name }) => name === "n1"), false);
-  }));
+    assert(told[0].clusterId !== clusterId && told[0].firstIndex > 1_000_000_000);
+    assertEquals(await readIdentity(site.path("n2")), {
+      clusterId: told[0].clusterId,
+      nodeId: told[1].nodeId,
+    });
+
+    for (const { url } of await site.startMembers()) {
+      // Who had followed the old cluster beyond the backup is told to begin anew.
+      const watch = await fetch(`${url}/v1/watch?prefix=&revision=700`);
+      assertEquals([watch.status, (await watch.json()).error.code], [410, "compacted"]);
+      const client = site.connect({ url });
+      const found = new Map<string, unknown>();
+      for await (const { key, value } of client.list()) found.set(key, value);
+      assertEquals([...found.keys()].filter((key) => !key.startsWith("new/")).length, KEYS + 1);
+      for (let at = 0; at < KEYS; at++) assertEquals(found.get(`key/${at}`), `value ${at}`);
+      await client.put(`new/${url}`, 1);
+    }
+  },
+);
+
+Deno.test(
+  "inspect tells what is in a backup, and refuses one that is not whole",
+  heavy,
+  () =>
+    withFolder(async (folder) => {
+      const { file, clusterId } = await saved(folder);
+      const { code, stdout } = await raftkv(["snapshot", "inspect", file, "--json"]);
+      const json = JSON.parse(stdout);
+      assertEquals([code, json.clusterId, json.keys, json.revision], [0, clusterId, 601, 602]);
+      assertMatch(
+        (await raftkv(["snapshot", "inspect", file])).stdout,
+        /: sound, \d+ bytes of state/,
+      );
+
+      const bytes = await Deno.readFile(file);
+      const cut = `${folder}/cut`;
+      await Deno.writeFile(cut, bytes.subarray(0, bytes.length - 1));
+      const flipped = `${folder}/flipped`;
+      bytes[bytes.length >> 1]! ^= 1;
+      await Deno.writeFile(flipped, bytes);
+      const other = `${folder}/other`;
+      await Deno.writeTextFile(other, '{"key":"a","value":1}\n');
+      for (const path of [cut, flipped, other]) {
+        const place = [
+          "--data",
+          `${folder}/n1`,
+          "--id",
+          "n1",
+          "--cluster",
+          "n1=http://127.0.0.1:1",
+        ];
+        for (const args of [["inspect", path], ["restore", path, ...place]]) {
+          const { code, stderr } = await raftkv(["snapshot", ...args]);
+          assertEquals([code, stderr.split("\n").length], [5, 2]);
+          assert(stderr.startsWith(`error: Cannot read backup "${path}" at byte `), stderr);
+        }
+      }
+      assertEquals([...Deno.readDirSync(folder)].some(({ name }) => name === "n1"), false);
+    }),
+);
 
 Deno.test("a backup is for its owner alone, and nothing else is left beside it", () =>
   withFolder(async (folder) => {
@@ -210,20 +225,24 @@ Deno.test("each node that is asked writes a snapshot now, though none is due", a
   assert(files.some(({ name }) => /^snapshot-\d+\.bin$/.test(name)), "it is on disk");
 });
 
-heavy.test("asked for a snapshot again, each node frees the log that the last one covers", async () => {
-  await using site = new InProcessCluster({ security: "none" });
-  const urls = (await site.startMembers()).map(({ url }) => url);
-  await using client = connect({ endpoints: urls, timeoutMs: 20_000 });
-  // More than one segment holds.
-  const megabyte = "x".repeat(1_000_000);
-  await Promise.all(Array.from({ length: 18 }, (_, at) => client.put(`large/${at}`, megabyte)));
+Deno.test(
+  "asked for a snapshot again, each node frees the log that the last one covers",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster({ security: "none" });
+    const urls = (await site.startMembers()).map(({ url }) => url);
+    await using client = connect({ endpoints: urls, timeoutMs: 20_000 });
+    // More than one segment holds.
+    const megabyte = "x".repeat(1_000_000);
+    await Promise.all(Array.from({ length: 18 }, (_, at) => client.put(`large/${at}`, megabyte)));
 
-  const take = ["snapshot", "take", ...urls.flatMap((url) => ["--node", url])];
-  for (const _ of ["first", "again"]) {
-    const { code, stdout } = await raftkv([...take, "--timeout", "1m"]);
-    assertEquals(code, 0, stdout);
-  }
-  const hasFirstSegment = (id: string) =>
-    [...Deno.readDirSync(site.path(id))].some(({ name }) => name.startsWith("wal-0000000001"));
-  await until("every node to remove its first segment", () => !IDS.some(hasFirstSegment));
-});
+    const take = ["snapshot", "take", ...urls.flatMap((url) => ["--node", url])];
+    for (const _ of ["first", "again"]) {
+      const { code, stdout } = await raftkv([...take, "--timeout", "1m"]);
+      assertEquals(code, 0, stdout);
+    }
+    const hasFirstSegment = (id: string) =>
+      [...Deno.readDirSync(site.path(id))].some(({ name }) => name.startsWith("wal-0000000001"));
+    await until("every node to remove its first segment", () => !IDS.some(hasFirstSegment));
+  },
+);

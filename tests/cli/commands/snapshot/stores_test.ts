@@ -142,32 +142,36 @@ Deno.test("the remedies of an empty store beside backups restore the data and en
   await until("no finding", async () => (await restored.findings()).length === 0);
 });
 
-heavy.test("a node without a majority gives a stale backup to a valid token, and marks it", async () => {
-  await using site = new InProcessCluster(withTls());
-  await foundStore(site, "key", IDS);
-  await site.stop("n2", "n3");
-  const file = site.path("last.backup");
-  const save = (token: string, ...flags: string[]) =>
-    raftkv(["snapshot", "save", file, "--node", site.url("n1"), ...flags], {
-      env: { RAFTKV_CACERT: site.path("ca.crt"), RAFTKV_TOKEN: token },
-    });
-  const [fresh, denied] = await Promise.all([
-    save(site.root, "--timeout", "300ms"),
-    save("wrong", "--stale", "--timeout", "300ms"),
-  ]);
-  assertEquals([fresh.code, denied.code], [1, 1]);
-  assertStringIncludes(fresh.stderr, "--stale saves what one node has");
-  assertStringIncludes((await save(site.root, "--stale")).stdout, "possibly stale");
-  const inspected = JSON.parse((await raftkv(["snapshot", "inspect", file, "--json"])).stdout);
-  assertEquals([inspected.stale, inspected.keys], [true, 1]);
-  const member = ["--id", "n1", "--cluster", `n1=${site.url("n1")}`];
-  const restored = await raftkv([
-    "snapshot",
-    "restore",
-    file,
-    "--data",
-    site.path("new"),
-    ...member,
-  ]);
-  assertStringIncludes(restored.stderr, "the backup is possibly stale");
-});
+Deno.test(
+  "a node without a majority gives a stale backup to a valid token, and marks it",
+  heavy,
+  async () => {
+    await using site = new InProcessCluster(withTls());
+    await foundStore(site, "key", IDS);
+    await site.stop("n2", "n3");
+    const file = site.path("last.backup");
+    const save = (token: string, ...flags: string[]) =>
+      raftkv(["snapshot", "save", file, "--node", site.url("n1"), ...flags], {
+        env: { RAFTKV_CACERT: site.path("ca.crt"), RAFTKV_TOKEN: token },
+      });
+    const [fresh, denied] = await Promise.all([
+      save(site.root, "--timeout", "300ms"),
+      save("wrong", "--stale", "--timeout", "300ms"),
+    ]);
+    assertEquals([fresh.code, denied.code], [1, 1]);
+    assertStringIncludes(fresh.stderr, "--stale saves what one node has");
+    assertStringIncludes((await save(site.root, "--stale")).stdout, "possibly stale");
+    const inspected = JSON.parse((await raftkv(["snapshot", "inspect", file, "--json"])).stdout);
+    assertEquals([inspected.stale, inspected.keys], [true, 1]);
+    const member = ["--id", "n1", "--cluster", `n1=${site.url("n1")}`];
+    const restored = await raftkv([
+      "snapshot",
+      "restore",
+      file,
+      "--data",
+      site.path("new"),
+      ...member,
+    ]);
+    assertStringIncludes(restored.stderr, "the backup is possibly stale");
+  },
+);

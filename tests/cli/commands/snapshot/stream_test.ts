@@ -40,22 +40,26 @@ Deno.test("a backup whose reader exits has failed, and none goes to a terminal",
     assertEquals([shown.code, shown.stdout], [2, ""]);
   }));
 
-needs("mkfifo").test("a pipe and a link stay what they are", () =>
-  withNode(async ({ command }) => {
-    using folder = new TemporaryDirectory();
-    const [pipe, link] = [`${folder.path}/pipe`, `${folder.path}/link`];
-    await runOrThrow("mkfifo", [pipe]);
-    const both = await Promise.all(
-      ["save", "inspect"].map((verb) => command(`snapshot ${verb} ${pipe}`)),
-    );
-    assertEquals([both.map(({ code }) => code), Deno.statSync(pipe).isFifo], [[0, 0], true]);
+Deno.test(
+  "[system] a pipe and a link stay what they are",
+  needs("mkfifo"),
+  () =>
+    withNode(async ({ command }) => {
+      using folder = new TemporaryDirectory();
+      const [pipe, link] = [`${folder.path}/pipe`, `${folder.path}/link`];
+      await runOrThrow("mkfifo", [pipe]);
+      const both = await Promise.all(
+        ["save", "inspect"].map((verb) => command(`snapshot ${verb} ${pipe}`)),
+      );
+      assertEquals([both.map(({ code }) => code), Deno.statSync(pipe).isFifo], [[0, 0], true]);
 
-    const file = folder.write("file", "yesterday");
-    Deno.symlinkSync(file, link);
-    assertStringIncludes((await command(`snapshot save ${link}`)).stderr, "replaced the earlier");
-    assert(Deno.lstatSync(link).isSymlink);
-    assertEquals((await command(`snapshot inspect ${file}`)).code, 0);
-  }));
+      const file = folder.write("file", "yesterday");
+      Deno.symlinkSync(file, link);
+      assertStringIncludes((await command(`snapshot save ${link}`)).stderr, "replaced the earlier");
+      assert(Deno.lstatSync(link).isSymlink);
+      assertEquals((await command(`snapshot inspect ${file}`)).code, 0);
+    }),
+);
 
 Deno.test("the list of a directory ends with the latest data, whatever the clocks said", async () => {
   using folder = new TemporaryDirectory();

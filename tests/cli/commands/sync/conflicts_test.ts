@@ -64,20 +64,24 @@ Deno.test("writes to keys that a sync leaves alone are no conflict, and are name
     }
   }));
 
-heavy.test("two jobs of one commit both succeed, and the later offers no undo", () =>
-  withNode(async ({ kv, command }) => {
-    for (const count of [3, 200]) {
-      using folder = folderOf(manyFiles(count));
-      await kv.put(`p${count}/old`, 1);
-      const line = `sync ${folder.path} p${count}/ --delete`;
-      const { code, stdout, stderr } = await command(
-        line,
-        answering("yes", () => command(`${line} --yes`)),
-      );
-      assertEquals([code, stderr.includes("rollback")], [0, false], stderr);
-      assertMatch(stdout, /changed 0 keys/);
-    }
-  }));
+Deno.test(
+  "two jobs of one commit both succeed, and the later offers no undo",
+  heavy,
+  () =>
+    withNode(async ({ kv, command }) => {
+      for (const count of [3, 200]) {
+        using folder = folderOf(manyFiles(count));
+        await kv.put(`p${count}/old`, 1);
+        const line = `sync ${folder.path} p${count}/ --delete`;
+        const { code, stdout, stderr } = await command(
+          line,
+          answering("yes", () => command(`${line} --yes`)),
+        );
+        assertEquals([code, stderr.includes("rollback")], [0, false], stderr);
+        assertMatch(stdout, /changed 0 keys/);
+      }
+    }),
+);
 
 Deno.test("a large sync deletes only after every put has succeeded", () =>
   withNode(async ({ kv, command }) => {

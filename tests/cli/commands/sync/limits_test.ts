@@ -27,18 +27,22 @@ Deno.test("--max-delete refuses a plan that deletes more, also in a dry run", ()
     assertEquals([(await sync("--delete --max-delete 2")).code, await kv.count()], [0, 2]);
   }));
 
-heavy.test("a plan that grows the store beyond its quota writes nothing", () =>
-  withNode(async ({ kv, command }) => {
-    using large = folderOf(manyFiles(11, "x".repeat(400_000)));
-    const review = await command(`sync ${large.path} shop/ --dry-run`);
-    assertEquals([review.code, review.stderr.includes("beyond its quota")], [0, true]);
-    const { code, stderr } = await command(`sync ${large.path} shop/ --json`);
-    assertEquals([code, JSON.parse(stderr).error.code, await kv.count()], [1, "storage_full", 0]);
+Deno.test(
+  "a plan that grows the store beyond its quota writes nothing",
+  heavy,
+  () =>
+    withNode(async ({ kv, command }) => {
+      using large = folderOf(manyFiles(11, "x".repeat(400_000)));
+      const review = await command(`sync ${large.path} shop/ --dry-run`);
+      assertEquals([review.code, review.stderr.includes("beyond its quota")], [0, true]);
+      const { code, stderr } = await command(`sync ${large.path} shop/ --json`);
+      assertEquals([code, JSON.parse(stderr).error.code, await kv.count()], [1, "storage_full", 0]);
 
-    // In JSON these are twice as large as the quota allows.
-    using escaped = folderOf(manyFiles(9, "\n".repeat(400_000)));
-    assertEquals([(await command(`sync ${escaped.path} shop/`)).code, await kv.count()], [0, 9]);
-  }, SMALL_STORE));
+      // In JSON these are twice as large as the quota allows.
+      using escaped = folderOf(manyFiles(9, "\n".repeat(400_000)));
+      assertEquals([(await command(`sync ${escaped.path} shop/`)).code, await kv.count()], [0, 9]);
+    }, SMALL_STORE),
+);
 
 Deno.test("if the quota has no room for old and new keys, the plan says that it deletes first", () =>
   withNode(async ({ kv, command }) => {

@@ -196,12 +196,17 @@ async function endsOf(seed: number): Promise<string[]> {
   return ends;
 }
 
-heavy.test("a sync that succeeds in a race has made the prefix equal to its source", async () => {
-  assert((await endsOf(1)).includes("ok"));
-});
+Deno.test(
+  "a sync that succeeds in a race has made the prefix equal to its source",
+  heavy,
+  async () => {
+    assert((await endsOf(1)).includes("ok"));
+  },
+);
 
-needs(BEFORE_RELEASE).test(
-  "that holds for many seeds, in which syncs end in every way",
+Deno.test(
+  "[system] that holds for many seeds, in which syncs end in every way",
+  needs(BEFORE_RELEASE),
   async (t) => {
     const ends: string[] = [];
     for (let seed = 2; seed <= 12; seed++) {

@@ -108,12 +108,15 @@ Deno.test("a wrong source or prefix changes nothing", (t) =>
       ".": "contains it",
       "none": "nothing",
     };
-    await unlessWindows("links").step(t, "a wrong link", async () => {
-      for (const [target, says] of Object.entries(links)) {
-        Deno.symlinkSync(target, `${folder.path}/in/link`);
-        await refuses(`${folder.path}/in shop/`, says);
-        Deno.removeSync(`${folder.path}/in/link`);
-      }
+    await t.step({
+      ...unlessWindows("links").step("a wrong link"),
+      fn: async () => {
+        for (const [target, says] of Object.entries(links)) {
+          Deno.symlinkSync(target, `${folder.path}/in/link`);
+          await refuses(`${folder.path}/in shop/`, says);
+          Deno.removeSync(`${folder.path}/in/link`);
+        }
+      },
     });
     for (const prefix of ["", "shop"]) await refuses(`${folder.path} ${prefix}`, "must end in");
     await refuses("missing shop/", "no such file");
@@ -122,8 +125,9 @@ Deno.test("a wrong source or prefix changes nothing", (t) =>
     await refuses("- shop/", "raftkv import", { stdin: "SQLite format 3\0" });
   }));
 
-unlessWindows("links").test(
+Deno.test(
   "links within the folder are followed, as in a volume of Kubernetes",
+  unlessWindows("links"),
   () =>
     withNode(async ({ kv, command }) => {
       using folder = folderOf({ "..2026/a": "1" });
@@ -134,27 +138,31 @@ unlessWindows("links").test(
     }),
 );
 
-heavy.test("a plan is atomic exactly while it fits one transaction", () =>
-  withNode(async ({ kv, command }) => {
-    const cases = [
-      [manyFiles(128), true],
-      [manyFiles(129), false],
-      [manyFiles(128, "x".repeat(12_140)), true],
-      [manyFiles(128, "x".repeat(12_300)), false],
-      [{ a: "\u0001".repeat(2 ** 20) }, true],
-    ] as const;
-    for (const [at, [files, isAtomic]] of cases.entries()) {
-      using folder = folderOf(files);
-      const line = `sync ${folder.path} p${at}/`;
-      const before = await revisionOf(kv);
-      assertEquals((await command(`${line} --dry-run`)).stderr.includes("not atomic"), !isAtomic);
-      const { code, stderr } = await command(line);
-      assertEquals([code, await revisionOf(kv) === before + 1], [0, isAtomic], stderr);
-      assertEquals((await command(`${line} --check`)).code, 0);
-      await command(`${/to undo this: raftkv (.*)\n$/.exec(stderr)![1]} --yes`);
-      assertEquals(await kv.count(), 0);
-    }
-  }));
+Deno.test(
+  "a plan is atomic exactly while it fits one transaction",
+  heavy,
+  () =>
+    withNode(async ({ kv, command }) => {
+      const cases = [
+        [manyFiles(128), true],
+        [manyFiles(129), false],
+        [manyFiles(128, "x".repeat(12_140)), true],
+        [manyFiles(128, "x".repeat(12_300)), false],
+        [{ a: "\u0001".repeat(2 ** 20) }, true],
+      ] as const;
+      for (const [at, [files, isAtomic]] of cases.entries()) {
+        using folder = folderOf(files);
+        const line = `sync ${folder.path} p${at}/`;
+        const before = await revisionOf(kv);
+        assertEquals((await command(`${line} --dry-run`)).stderr.includes("not atomic"), !isAtomic);
+        const { code, stderr } = await command(line);
+        assertEquals([code, await revisionOf(kv) === before + 1], [0, isAtomic], stderr);
+        assertEquals((await command(`${line} --check`)).code, 0);
+        await command(`${/to undo this: raftkv (.*)\n$/.exec(stderr)![1]} --yes`);
+        assertEquals(await kv.count(), 0);
+      }
+    }),
+);
 
 Deno.test("a key that changes while a person reads the plan is never overwritten", () =>
   withNode(async ({ kv, command }) => {

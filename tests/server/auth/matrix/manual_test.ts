@@ -9,8 +9,9 @@ import { needs } from "../../../support/needs.ts";
 import { CASES } from "./cases.ts";
 import { OpenSsl } from "./openssl.ts";
 
-needs("openssl").test(
-  "the manual's commands pass sound certificates, and find refused ones",
+Deno.test(
+  "[system] the manual's commands pass sound certificates, and find refused ones",
+  needs("openssl"),
   async () => {
     const script = readBlocks("docs/security.md").find((block) => block.includes("verify()"))!;
     await using site = new InProcessCluster();
@@ -31,16 +32,20 @@ needs("openssl").test(
   },
 );
 
-needs("openssl").test("a node starts with the libraries for rare signatures", async () => {
-  using openssl = new OpenSsl();
-  const { directory, ca, cert, key } = await openssl.make(CASES["P-521 with SHA-256"]!);
-  await using site = new InProcessCluster();
-  const node = await site.start({
-    "tls-cert": `${directory}/peer.crt`,
-    "tls-key": `${directory}/peer.key`,
-    "tls-ca": `${directory}/ca.crt`,
-    "tls-mode": "mutual",
-  });
-  await site.connect(node, { tls: { ca, cert, key } }).put("a", 1);
-  assertEquals(site.events.filter(({ kind }) => kind === "faulty_credentials"), []);
-});
+Deno.test(
+  "[system] a node starts with the libraries for rare signatures",
+  needs("openssl"),
+  async () => {
+    using openssl = new OpenSsl();
+    const { directory, ca, cert, key } = await openssl.make(CASES["P-521 with SHA-256"]!);
+    await using site = new InProcessCluster();
+    const node = await site.start({
+      "tls-cert": `${directory}/peer.crt`,
+      "tls-key": `${directory}/peer.key`,
+      "tls-ca": `${directory}/ca.crt`,
+      "tls-mode": "mutual",
+    });
+    await site.connect(node, { tls: { ca, cert, key } }).put("a", 1);
+    assertEquals(site.events.filter(({ kind }) => kind === "faulty_credentials"), []);
+  },
+);

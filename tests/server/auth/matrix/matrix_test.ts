@@ -144,8 +144,9 @@ async function checkClients(made: Made, { accepted, fetch, host = "localhost" }:
   }
 }
 
-needs("openssl").test(
-  "every way to connect judges the matrix as openssl does, or as listed",
+Deno.test(
+  "[system] every way to connect judges the matrix as openssl does, or as listed",
+  needs("openssl"),
   async (t) => {
     await loadSignatures();
     using openssl = new OpenSsl();

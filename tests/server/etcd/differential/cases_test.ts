@@ -254,12 +254,18 @@ const GATEWAY: Cases = {
 };
 
 for (const transport of TRANSPORTS) {
-  needs(ETCD).test(`limits and streams over ${transport} are those of etcd`, async (t) => {
-    await using pair = await Pair.start(transport);
-    const own = transport === "gRPC" ? GRPC_STREAMS : GATEWAY;
-    for (const [name, run] of Object.entries({ ...SEMANTICS, ...own, ...LIMITS, ...DIFFERENCES })) {
-      await t.step(name, () => run(pair));
-      await pair.clear();
-    }
-  });
+  Deno.test(
+    `[system] limits and streams over ${transport} are those of etcd`,
+    needs(ETCD),
+    async (t) => {
+      await using pair = await Pair.start(transport);
+      const own = transport === "gRPC" ? GRPC_STREAMS : GATEWAY;
+      for (
+        const [name, run] of Object.entries({ ...SEMANTICS, ...own, ...LIMITS, ...DIFFERENCES })
+      ) {
+        await t.step(name, () => run(pair));
+        await pair.clear();
+      }
+    },
+  );
 }

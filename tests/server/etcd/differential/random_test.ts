@@ -28,8 +28,9 @@ const OUTCOMES = [
 ];
 
 for (const [index, transport] of TRANSPORTS.entries()) {
-  needs(ETCD, ...index === 0 ? [] : [BEFORE_RELEASE]).test(
-    `random calls over ${transport} get etcd's responses (seed ${seed})`,
+  Deno.test(
+    `[system] random calls over ${transport} get etcd's responses (seed ${seed})`,
+    needs(ETCD, ...index === 0 ? [] : [BEFORE_RELEASE]),
     async () => {
       await using pair = await Pair.start(transport);
       const run = new Run(pair, new Draw(Number(seed) * TRANSPORTS.length + index));

@@ -102,15 +102,19 @@ const GRPC_CASES: Cases = {
 };
 
 for (const transport of TRANSPORTS) {
-  needs(ETCD).test(`whole streams of watches over ${transport} are those of etcd`, async (t) => {
-    await using pair = await Pair.start(transport, [
-      "--history-revisions-max",
-      `${HISTORY_REVISIONS}`,
-    ]);
-    const cases = transport === "gRPC" ? { ...CASES, ...GRPC_CASES } : CASES;
-    for (const [name, run] of Object.entries(cases)) {
-      await t.step(name, () => run(pair));
-      await pair.clear();
-    }
-  });
+  Deno.test(
+    `[system] whole streams of watches over ${transport} are those of etcd`,
+    needs(ETCD),
+    async (t) => {
+      await using pair = await Pair.start(transport, [
+        "--history-revisions-max",
+        `${HISTORY_REVISIONS}`,
+      ]);
+      const cases = transport === "gRPC" ? { ...CASES, ...GRPC_CASES } : CASES;
+      for (const [name, run] of Object.entries(cases)) {
+        await t.step(name, () => run(pair));
+        await pair.clear();
+      }
+    },
+  );
 }

@@ -33,8 +33,9 @@ async function compile(name: string, directory: TemporaryDirectory): Promise<str
   return binary;
 }
 
-needs(GO, GO_CLIENT).test(
-  "Go's waiters and watches outlive a compaction and restarts",
+Deno.test(
+  "[system] Go's waiters and watches outlive a compaction and restarts",
+  needs(GO, GO_CLIENT),
   async () => {
     using directory = new TemporaryDirectory();
     const binary = await compile("quiet", directory);
@@ -47,33 +48,41 @@ needs(GO, GO_CLIENT).test(
   },
 );
 
-needs(GO, GO_CLIENT).test("Go's locks, elections and STM lose no update", async () => {
-  using directory = new TemporaryDirectory();
-  const binary = await compile("concurrency", directory);
-  await using servers = await Servers.start({ isSteady: true });
-  assertEquals(
-    (await linesOf(new Program(binary, servers.urls))).toSorted(),
-    ["Election service: 40", "Election: 40", "Lock service: 40", "Mutex: 40", "STM: 40"],
-  );
-});
+Deno.test(
+  "[system] Go's locks, elections and STM lose no update",
+  needs(GO, GO_CLIENT),
+  async () => {
+    using directory = new TemporaryDirectory();
+    const binary = await compile("concurrency", directory);
+    await using servers = await Servers.start({ isSteady: true });
+    assertEquals(
+      (await linesOf(new Program(binary, servers.urls))).toSorted(),
+      ["Election service: 40", "Election: 40", "Lock service: 40", "Mutex: 40", "STM: 40"],
+    );
+  },
+);
 
-needs(PYTHON_CLIENTS).test("Python's etcd3 and etcd3gw write, watch and lock", async () => {
-  await using servers = await Servers.start({ size: 1 });
-  const { port } = new URL(servers.urls[0] ?? "");
-  assertEquals(await linesOf(new Program(PYTHON, [`${HERE}/clients.py`, port])), [
-    "True False",
-    "[(b'grpc/session', b'\\xff'), (b'grpc/host', b'pg2')]",
-    "600 [b'grpc/session']",
-    "['PutEvent', 'PutEvent', 'PutEvent', 'DeleteEvent']",
-    "True 1",
-    "True False",
-    "[b'pg', b'up'] 600 [b'json/session']",
-    "['PUT', 'PUT', 'DELETE']",
-    "True 1",
-  ]);
-});
+Deno.test(
+  "[system] Python's etcd3 and etcd3gw write, watch and lock",
+  needs(PYTHON_CLIENTS),
+  async () => {
+    await using servers = await Servers.start({ size: 1 });
+    const { port } = new URL(servers.urls[0] ?? "");
+    assertEquals(await linesOf(new Program(PYTHON, [`${HERE}/clients.py`, port])), [
+      "True False",
+      "[(b'grpc/session', b'\\xff'), (b'grpc/host', b'pg2')]",
+      "600 [b'grpc/session']",
+      "['PutEvent', 'PutEvent', 'PutEvent', 'DeleteEvent']",
+      "True 1",
+      "True False",
+      "[b'pg', b'up'] 600 [b'json/session']",
+      "['PUT', 'PUT', 'DELETE']",
+      "True 1",
+    ]);
+  },
+);
 
-needs("node").test("Node's etcd3 writes, watches, locks and elects", async () => {
+Deno.test("[system] Node's etcd3 writes, watches, locks and elects", needs("node"), async () => {
   using directory = new TemporaryDirectory();
   installLargePackage(ETCD_PACKAGE, directory.path);
   await using servers = await Servers.start({ size: 1 });

@@ -102,7 +102,7 @@ const STEPS: Record<string, (etcdctl: Etcdctl, servers: Servers) => Promise<void
   },
 };
 
-needs(ETCDCTL).test("etcdctl works over mutual TLS", async (t) => {
+Deno.test("[system] etcdctl works over mutual TLS", needs(ETCDCTL), async (t) => {
   await using servers = await Servers.start({ hasTls: true, isSteady: true });
   const etcdctl = new Etcdctl(servers.urls, [
     `--cacert=${servers.path("ca.crt")}`,
@@ -114,18 +114,25 @@ needs(ETCDCTL).test("etcdctl works over mutual TLS", async (t) => {
   }
 });
 
-needs(ETCDCTL).test("etcdctl signs in with a token, and learns what to use instead", async () => {
-  await using site = new InProcessCluster();
-  const { node, token } = await site.withTenant();
-  const as = (user: string) => new Etcdctl([node.url], [`--user=${user}`]);
-  const [tenant, root] = [as(`tenant:${token}`), as(`root:${site.root}`)];
-  assertEquals(await tenant.run("put own/key value"), "OK");
-  assertEquals(await tenant.run("lock own/job echo ran"), "ran");
-  assertStringIncludes(await tenant.fail("put other value"), "permission denied");
-  assertStringIncludes(await as("tenant:wrong").fail("get own/key"), "authentication failed");
-  assertStringIncludes(await new Etcdctl([node.url]).fail("get own/key"), "user name is empty");
-  assertEquals(await root.run("get own/key --print-value-only"), "value");
-  assertStringIncludes(await root.fail("role add shop"), "use raftkv role");
-  assertStringIncludes(await tenant.fail(`snapshot save ${site.path("db")}`), "permission denied");
-  await root.run(`snapshot save ${site.path("db")}`);
-});
+Deno.test(
+  "[system] etcdctl signs in with a token, and learns what to use instead",
+  needs(ETCDCTL),
+  async () => {
+    await using site = new InProcessCluster();
+    const { node, token } = await site.withTenant();
+    const as = (user: string) => new Etcdctl([node.url], [`--user=${user}`]);
+    const [tenant, root] = [as(`tenant:${token}`), as(`root:${site.root}`)];
+    assertEquals(await tenant.run("put own/key value"), "OK");
+    assertEquals(await tenant.run("lock own/job echo ran"), "ran");
+    assertStringIncludes(await tenant.fail("put other value"), "permission denied");
+    assertStringIncludes(await as("tenant:wrong").fail("get own/key"), "authentication failed");
+    assertStringIncludes(await new Etcdctl([node.url]).fail("get own/key"), "user name is empty");
+    assertEquals(await root.run("get own/key --print-value-only"), "value");
+    assertStringIncludes(await root.fail("role add shop"), "use raftkv role");
+    assertStringIncludes(
+      await tenant.fail(`snapshot save ${site.path("db")}`),
+      "permission denied",
+    );
+    await root.run(`snapshot save ${site.path("db")}`);
+  },
+);

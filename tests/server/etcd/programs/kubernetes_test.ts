@@ -78,8 +78,8 @@ const STEPS: Record<string, (kubernetes: Kubernetes, servers: Servers) => Promis
 };
 
 for (const hasCache of [true, false]) {
-  const { test } = needs(...PROGRAMS, ...hasCache ? [] : [BEFORE_RELEASE]);
-  test(`Kubernetes runs with --watch-cache=${hasCache}`, async (t) => {
+  const options = needs(...PROGRAMS, ...hasCache ? [] : [BEFORE_RELEASE]);
+  Deno.test(`[system] Kubernetes runs with --watch-cache=${hasCache}`, options, async (t) => {
     await using servers = await Servers.start({ hasTls: true, isSteady: true });
     await requireRole(servers);
     await using kubernetes = new Kubernetes(servers, [
@@ -96,29 +96,33 @@ for (const hasCache of [true, false]) {
   });
 }
 
-needs(ETCD, ...PROGRAMS).test("Kubernetes moves in from etcd with its objects", async () => {
-  const [path, options] = [`${CORE}/configmaps`, { size: 1, hasTls: true }];
-  await using etcd = await Servers.start({ ...options, isEtcd: true });
-  await using servers = await Servers.start({ ...options, isEtcd: false });
-  await using before = new Kubernetes(etcd, []);
-  await before.ready();
-  await create(before, path, { metadata: { name: "shop" }, data: { host: "pg" } });
-  const old = await answerOf(() => before.send("GET", `${path}/shop`));
-  await before[Symbol.asyncDispose]();
+Deno.test(
+  "[system] Kubernetes moves in from etcd with its objects",
+  needs(ETCD, ...PROGRAMS),
+  async () => {
+    const [path, options] = [`${CORE}/configmaps`, { size: 1, hasTls: true }];
+    await using etcd = await Servers.start({ ...options, isEtcd: true });
+    await using servers = await Servers.start({ ...options, isEtcd: false });
+    await using before = new Kubernetes(etcd, []);
+    await before.ready();
+    await create(before, path, { metadata: { name: "shop" }, data: { host: "pg" } });
+    const old = await answerOf(() => before.send("GET", `${path}/shop`));
+    await before[Symbol.asyncDispose]();
 
-  const { code, stderr } = await raftkv([
-    ...["import", `${etcd.urls}`, "--etcd-cacert", etcd.path("ca.crt")],
-    ...["--etcd-cert", etcd.path("client.crt"), "--etcd-key", etcd.path("client.key")],
-    ...["--node", `${servers.urls}`, "--cacert", servers.path("ca.crt")],
-    ...["--client-cert", servers.path("client.crt"), "--client-key", servers.path("client.key")],
-  ]);
-  assertEquals(code, 0, stderr);
+    const { code, stderr } = await raftkv([
+      ...["import", `${etcd.urls}`, "--etcd-cacert", etcd.path("ca.crt")],
+      ...["--etcd-cert", etcd.path("client.crt"), "--etcd-key", etcd.path("client.key")],
+      ...["--node", `${servers.urls}`, "--cacert", servers.path("ca.crt")],
+      ...["--client-cert", servers.path("client.crt"), "--client-key", servers.path("client.key")],
+    ]);
+    assertEquals(code, 0, stderr);
 
-  await using after = new Kubernetes(servers, []);
-  await after.ready();
-  const moved = await answerOf(() => after.send("GET", `${path}/shop`));
-  const { resourceVersion } = moved.metadata;
-  assertEquals(moved, { ...old, metadata: { ...old.metadata, resourceVersion } });
-  assert(Number(resourceVersion) > Number(old.metadata.resourceVersion));
-  assertEquals((await answerOf(() => after.send("PUT", `${path}/shop`, old))).code, 409);
-});
+    await using after = new Kubernetes(servers, []);
+    await after.ready();
+    const moved = await answerOf(() => after.send("GET", `${path}/shop`));
+    const { resourceVersion } = moved.metadata;
+    assertEquals(moved, { ...old, metadata: { ...old.metadata, resourceVersion } });
+    assert(Number(resourceVersion) > Number(old.metadata.resourceVersion));
+    assertEquals((await answerOf(() => after.send("PUT", `${path}/shop`, old))).code, 409);
+  },
+);

@@ -91,8 +91,9 @@ class Database implements AsyncDisposable {
   }
 }
 
-needs("patroni", `${POSTGRES}/postgres`, "setpriv").test(
-  "Patroni starts a replica, and promotes it when the primary's lease expires",
+Deno.test(
+  "[system] Patroni starts a replica, and promotes it when the primary's lease expires",
+  needs("patroni", `${POSTGRES}/postgres`, "setpriv"),
   async () => {
     await using servers = await Servers.start();
     await using primary = new Database("first", servers.urls);

@@ -83,17 +83,21 @@ const WAITERS: Readonly<Record<string, Waiters>> = {
   },
 };
 
-needs(ETCDCTL).test("quiet waiters go on after a compaction and restarts", async (t) => {
-  await using servers = await startWithShortHistory();
-  await using programs = new AsyncDisposableStack();
-  const etcdctl = new Etcdctl(servers.urls);
-  const shell: Shell = {
-    urls: servers.urls,
-    run: (line) => etcdctl.run(line),
-    start: (line) => programs.use(etcdctl.start(line)),
-  };
-  const checks = new Map<string, () => Promise<void>>();
-  for (const [name, begin] of Object.entries(WAITERS)) checks.set(name, await begin(shell));
-  await compactAndRestart(servers);
-  for (const [name, check] of checks) await t.step(name, check);
-});
+Deno.test(
+  "[system] quiet waiters go on after a compaction and restarts",
+  needs(ETCDCTL),
+  async (t) => {
+    await using servers = await startWithShortHistory();
+    await using programs = new AsyncDisposableStack();
+    const etcdctl = new Etcdctl(servers.urls);
+    const shell: Shell = {
+      urls: servers.urls,
+      run: (line) => etcdctl.run(line),
+      start: (line) => programs.use(etcdctl.start(line)),
+    };
+    const checks = new Map<string, () => Promise<void>>();
+    for (const [name, begin] of Object.entries(WAITERS)) checks.set(name, await begin(shell));
+    await compactAndRestart(servers);
+    for (const [name, check] of checks) await t.step(name, check);
+  },
+);

@@ -63,35 +63,42 @@ async function claims(servers: Servers) {
   return (await call(servers, ["range", range])).kvs ?? [];
 }
 
-needs("vault").test("Vault's standby takes over after a compaction and restarts", async () => {
-  await using servers = await startWithShortHistory();
-  await using first = new Vault(servers);
-  await using second = new Vault(servers);
-  await first.becomes("uninitialized");
-  const shares = { secret_shares: 1, secret_threshold: 1 };
-  const { keys: [key], root_token: token } = await first.send("sys/init", { body: shares });
-  await first.send("sys/unseal", { body: { key } });
-  await first.becomes("active");
-  await first.send("sys/mounts/secret", { token, body: { type: "kv" } });
-  await first.send("secret/before", { token, body: { password: "old" } });
-  await second.becomes("sealed");
-  await second.send("sys/unseal", { body: { key } });
-  await until("the standby to wait for the lock", async () => (await claims(servers)).length === 2);
-  const claimsBefore = await claims(servers);
+Deno.test(
+  "[system] Vault's standby takes over after a compaction and restarts",
+  needs("vault"),
+  async () => {
+    await using servers = await startWithShortHistory();
+    await using first = new Vault(servers);
+    await using second = new Vault(servers);
+    await first.becomes("uninitialized");
+    const shares = { secret_shares: 1, secret_threshold: 1 };
+    const { keys: [key], root_token: token } = await first.send("sys/init", { body: shares });
+    await first.send("sys/unseal", { body: { key } });
+    await first.becomes("active");
+    await first.send("sys/mounts/secret", { token, body: { type: "kv" } });
+    await first.send("secret/before", { token, body: { password: "old" } });
+    await second.becomes("sealed");
+    await second.send("sys/unseal", { body: { key } });
+    await until(
+      "the standby to wait for the lock",
+      async () => (await claims(servers)).length === 2,
+    );
+    const claimsBefore = await claims(servers);
 
-  await compactAndRestart(servers);
+    await compactAndRestart(servers);
 
-  await first.becomes("active");
-  await second.becomes("standby");
-  await second.send("secret/after", { token, body: { password: "new" } });
-  assertEquals(await claims(servers), claimsBefore);
+    await first.becomes("active");
+    await second.becomes("standby");
+    await second.send("secret/after", { token, body: { password: "new" } });
+    assertEquals(await claims(servers), claimsBefore);
 
-  first.program.signal("SIGTERM");
-  await second.becomes("active");
-  // This server has not cached them.
-  assertEquals((await second.send("secret/before", { token })).data, { password: "old" });
-  assertEquals((await second.send("secret/after", { token })).data, { password: "new" });
-  for (const { program } of [first, second]) {
-    assertNotMatch(program.stderr, /compacted|failed to acquire lock|leadership lost/);
-  }
-});
+    first.program.signal("SIGTERM");
+    await second.becomes("active");
+    // This server has not cached them.
+    assertEquals((await second.send("secret/before", { token })).data, { password: "old" });
+    assertEquals((await second.send("secret/after", { token })).data, { password: "new" });
+    for (const { program } of [first, second]) {
+      assertNotMatch(program.stderr, /compacted|failed to acquire lock|leadership lost/);
+    }
+  },
+);

@@ -24,7 +24,7 @@ const MIB = 2 ** 20;
 const times = <Item>(length: number, itemAt: (at: number) => Item) =>
   Array.from({ length }, (_, at) => itemAt(at));
 
-heavy.test("a paged list is encoded like a whole one, and a large value in pieces", () => {
+Deno.test("a paged list is encoded like a whole one, and a large value in pieces", heavy, () => {
   const large = { key: "large", value: new Uint8Array(500_001).map((_, at) => at % 251) };
   const small = times(9_000, (version) => ({ key: "small", version }));
   for (const pages of [[[], small, [], [large, small[0]!], []], [[]]] as KeyValue[][][]) {
@@ -100,22 +100,26 @@ for (const [name, stall] of Object.entries(STALLS)) {
   });
 }
 
-heavy.test("a burst on one connection waits at its client, over gRPC and the gateway", async () => {
-  const put: EtcdService["put"] = ({ value }) =>
-    Promise.resolve({ header: { revision: value.length } });
-  // The connection may hold 6 MiB.
-  await using node = new ScriptedNode({ put }, { budgetBytes: 4 * MIB });
-  await node.grpc.call("put", {});
-  const value = new Uint8Array(100_000);
-  const calls = times(200, () => node.grpc.call("put", { value }));
-  for (const { header } of await Promise.all(calls)) assertEquals(header?.revision, value.length);
-  const body = JSON.stringify({ value: value.toBase64() });
-  const posts = times(200, async () => {
-    const stream = node.grpc.session.request({ ":method": "POST", ":path": "/v3/kv/put" });
-    return JSON.parse(`${await buffer(stream.end(body))}`).header?.revision;
-  });
-  assertEquals(new Set(await Promise.all(posts)), new Set([`${value.length}`]));
-});
+Deno.test(
+  "a burst on one connection waits at its client, over gRPC and the gateway",
+  heavy,
+  async () => {
+    const put: EtcdService["put"] = ({ value }) =>
+      Promise.resolve({ header: { revision: value.length } });
+    // The connection may hold 6 MiB.
+    await using node = new ScriptedNode({ put }, { budgetBytes: 4 * MIB });
+    await node.grpc.call("put", {});
+    const value = new Uint8Array(100_000);
+    const calls = times(200, () => node.grpc.call("put", { value }));
+    for (const { header } of await Promise.all(calls)) assertEquals(header?.revision, value.length);
+    const body = JSON.stringify({ value: value.toBase64() });
+    const posts = times(200, async () => {
+      const stream = node.grpc.session.request({ ":method": "POST", ":path": "/v3/kv/put" });
+      return JSON.parse(`${await buffer(stream.end(body))}`).header?.revision;
+    });
+    assertEquals(new Set(await Promise.all(posts)), new Set([`${value.length}`]));
+  },
+);
 
 Deno.test("the streams of a connection that ends are closed in slices", async () => {
   const calls: Call[] = [];
