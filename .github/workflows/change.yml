@@ -21,7 +21,6 @@ jobs:
         include:
           - { os: ubuntu-24.04, task: ok }
           - { os: macos-15, task: test }
-          - { os: windows-2025, task: test }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     steps:

@@ -9,9 +9,11 @@ import { TemporaryDirectory } from "../support/harness/temporary_directory.ts";
 import { SUBTASKS } from "../../tools/task/subtasks.ts";
 import { needs } from "../support/needs.ts";
 
-const WORKFLOWS = ["change", "nightly", "release"].map((name) => `.github/workflows/${name}.yml`);
+const WORKFLOWS = ["change", "nightly", "release", "windows"].map((name) =>
+  `.github/workflows/${name}.yml`
+);
 
-needs("actionlint").test("actionlint finds no fault in the workflows", async () => {
+Deno.test("[system] actionlint finds no fault in the workflows", needs("actionlint"), async () => {
   const { code, stdout, stderr } = await run("actionlint", WORKFLOWS, { cwd: CHECKOUT });
   assertEquals(code, 0, stdout + stderr);
 });
@@ -31,14 +33,23 @@ Deno.test("the workflows name the versions of their runners", () => {
   for (const path of WORKFLOWS) assertEquals(read(path).match(/\w+-latest/g), null, path);
 });
 
+Deno.test("a release waits for no job on Windows", () => {
+  const release = read(".github/workflows/release.yml");
+  const called = Array.from(release.matchAll(/uses: \.\/(\S+)/g), ([, path = ""]) => read(path));
+  assertEquals(called.length, 1);
+  assertEquals([release, ...called].join().match(/windows-\d+/g), null);
+  assertStringIncludes(read(".github/workflows/windows.yml"), "runs-on: windows-");
+});
+
 Deno.test("each job that builds a release switches to the real @std first", () => {
   const jobs = read(".github/workflows/release.yml").split("    steps:\n");
   const builds = jobs.flatMap((job) => /(?:task|docker) build \S+/.exec(job) ?? []);
   assertEquals(builds, ["task build real-std", "task build real-std"]);
 });
 
-needs("curl").test(
-  "the smoke test passes with the bundle, and fails with a program that only exits",
+Deno.test(
+  "[system] the smoke test passes with the bundle, and fails with a program that only exits",
+  needs("curl"),
   async () => {
     using directory = new TemporaryDirectory();
     const bundle = `${directory.path}/raftkv.js`;
